@@ -174,7 +174,7 @@ impl WaiverArgs {
         let mut flags = Self::default();
         for waiver in waivers {
             match waiver {
-                Waiver::IgnoreCheck(id) => flags.ignore_check.push(id.clone()),
+                Waiver::IgnoreCheck(id) => flags.ignore_check.push(id.to_string()),
                 Waiver::AllowDowntime => flags.allow_downtime = true,
                 Waiver::AllowNoSnapshot => flags.allow_no_snapshot = true,
                 Waiver::AcceptOneWay => flags.accept_one_way = OneWayConsent::Any,
@@ -195,7 +195,10 @@ impl WaiverArgs {
     /// The waivers that were given.
     #[must_use]
     pub fn waivers(&self) -> Vec<Waiver> {
-        let ignored = self.ignore_check.iter().cloned().map(Waiver::IgnoreCheck);
+        let ignored = self
+            .ignore_check
+            .iter()
+            .map(|it| Waiver::IgnoreCheck(it.as_str().into()));
         let named = [
             (self.allow_downtime, Waiver::AllowDowntime),
             (self.allow_no_snapshot, Waiver::AllowNoSnapshot),

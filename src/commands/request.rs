@@ -31,7 +31,7 @@ use crate::{
     },
     error::Error,
     model::{
-        check_id,
+        check::CheckId,
         exit_code::ExitCode,
         intent::{DriverChange, OrderChoice},
         version_data::VersionData,
@@ -76,7 +76,7 @@ impl Request {
 
     /// Whether the user accepts a change that the operator applies without a trial.
     pub(crate) fn waives_pending_spec(&self) -> bool {
-        let waiver = Waiver::IgnoreCheck(check_id::OPERATOR_SPEC.to_owned());
+        let waiver = Waiver::IgnoreCheck(CheckId::OperatorSpec);
         self.change.waivers.waivers().contains(&waiver)
     }
 

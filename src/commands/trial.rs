@@ -21,7 +21,7 @@ use crate::{
     k8s::{Candidate, KubeTrial, PortForward, Rollout},
     model::{
         backends::MountState,
-        check_id,
+        check::CheckId,
         cluster::Cluster,
         fact::Fact,
         finding::{Finding, Verdict},
@@ -434,7 +434,7 @@ pub(super) async fn replacement<C: Clock + 'static>(
                 },
             ),
             Err(error) => Finding::unknown(
-                check_id::WORKLOAD_REPLACEMENT,
+                CheckId::WorkloadReplacement,
                 format!("cannot check that the pods can be replaced: {error}"),
             ),
         },

@@ -92,11 +92,7 @@ fn sanitized_record(mut record: RunRecord) -> RunRecord {
         snapshot
             .into_iter()
             .flat_map(|snapshot| [&mut snapshot.file, &mut snapshot.sha256]),
-    )
-    .chain(record.waivers.iter_mut().filter_map(|waiver| match waiver {
-        Waiver::IgnoreCheck(id) => Some(id),
-        _ => None,
-    }));
+    );
     for text in texts {
         *text = sanitized(text, LONGEST_IN_RECORD);
     }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
+    check::CheckId,
     command::Command,
     next_step::{self, NextStep},
     waiver::Waiver,
@@ -15,7 +16,8 @@ use super::{
 #[serde(rename_all = "camelCase")]
 pub struct Finding {
     /// The id of the check, in the form `category.name`, such as `raft.in-sync`.
-    pub id: String,
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub id: CheckId,
     /// The outcome of the check.
     pub verdict: Verdict,
     /// What the check found.
@@ -28,7 +30,8 @@ pub struct Finding {
     pub next_steps: Vec<NextStep>,
     /// If this check could not be evaluated, the id of the check that reports the cause.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub blocked_by: Option<String>,
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub blocked_by: Option<CheckId>,
     /// The command-line flags that would resolve this finding, with a suggested value if a flag
     /// takes one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -68,34 +71,34 @@ impl Verdict {
 
 impl Finding {
     /// A check that passed.
-    pub fn pass(id: &str, message: impl Into<String>) -> Self {
+    pub fn pass(id: CheckId, message: impl Into<String>) -> Self {
         Self::new(id, Verdict::Pass, message)
     }
 
     /// A check that warns.
-    pub fn warn(id: &str, message: impl Into<String>) -> Self {
+    pub fn warn(id: CheckId, message: impl Into<String>) -> Self {
         Self::new(id, Verdict::Warn, message)
     }
 
     /// A check that failed.
-    pub fn fail(id: &str, message: impl Into<String>) -> Self {
+    pub fn fail(id: CheckId, message: impl Into<String>) -> Self {
         Self::new(id, Verdict::Fail, message)
     }
 
     /// A check that could not be evaluated.
-    pub fn unknown(id: &str, message: impl Into<String>) -> Self {
+    pub fn unknown(id: CheckId, message: impl Into<String>) -> Self {
         Self::new(id, Verdict::Unknown, message)
     }
 
     /// A check that does not apply.
-    pub fn skipped(id: &str, message: impl Into<String>) -> Self {
+    pub fn skipped(id: CheckId, message: impl Into<String>) -> Self {
         Self::new(id, Verdict::Skipped, message)
     }
 
     /// A check with a given result.
-    pub fn new(id: &str, verdict: Verdict, message: impl Into<String>) -> Self {
+    pub fn new(id: CheckId, verdict: Verdict, message: impl Into<String>) -> Self {
         Self {
-            id: id.to_owned(),
+            id,
             verdict,
             message: message.into(),
             remedy: None,
@@ -141,7 +144,7 @@ impl Finding {
 
     /// The waiver of only this check.
     pub(crate) fn waiver(&self) -> Waiver {
-        Waiver::IgnoreCheck(self.id.clone())
+        Waiver::IgnoreCheck(self.id)
     }
 
     /// Adds a command to the remedy.
@@ -176,8 +179,7 @@ pub(crate) fn update(findings: &mut Vec<Finding>, later: Vec<Finding>) {
 /// while its cause does not.
 pub(crate) fn reported(findings: &[Finding]) -> Vec<(&Finding, usize)> {
     let explains = |cause: &Finding, finding: &Finding| {
-        finding.blocked_by.as_ref() == Some(&cause.id)
-            && (cause.verdict.stops() || !finding.verdict.stops())
+        finding.blocked_by == Some(cause.id) && (cause.verdict.stops() || !finding.verdict.stops())
     };
     findings
         .iter()

@@ -16,7 +16,7 @@ pub mod certificate;
 pub(crate) mod change;
 pub mod chart;
 pub(crate) mod chart_hold;
-pub(crate) mod check_id;
+pub mod check;
 pub(crate) mod checked_input;
 pub(crate) mod ci_commands;
 pub mod claim;

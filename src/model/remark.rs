@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 
 use super::{
-    check_id,
+    check::CheckId,
     finding::{Finding, Verdict},
 };
 
@@ -46,41 +46,40 @@ pub(crate) enum Remark {
 pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
     let says = |phrase| finding.message.contains(phrase);
     let has_sent_token =
-        || (all.iter()).any(|it| it.id == check_id::AUTH_LOGIN && it.verdict == Verdict::Pass);
+        || (all.iter()).any(|it| it.id == CheckId::AuthLogin && it.verdict == Verdict::Pass);
     // A pod that is down has its own warning.
     let follows_from_pod = || {
         finding.next_steps.is_empty()
             && all
                 .iter()
-                .any(|it| it.id == check_id::WORKLOAD_REPLICAS_READY && it.verdict == Verdict::Warn)
+                .any(|it| it.id == CheckId::WorkloadReplicasReady && it.verdict == Verdict::Warn)
     };
-    let is_minor = match finding.id.as_str() {
-        check_id::VERSION_VULNERABLE | check_id::VERSION_IMAGE_TAG | check_id::CHART_BEHIND => {
+    let is_minor = match finding.id {
+        CheckId::VersionVulnerable | CheckId::VersionImageTag | CheckId::ChartBehind => {
             all.iter().any(|it| it.message == SAME_VERSION)
         }
-        check_id::WORKLOAD_REPLACEMENT => says(SAME_PLACEMENT),
-        check_id::WORKLOAD_DISRUPTION_BUDGET => says(NO_BUDGET) || follows_from_pod(),
-        check_id::CONFIG_CHANGES => finding.next_steps.is_empty() && answer(all).next().is_some(),
+        CheckId::WorkloadReplacement => says(SAME_PLACEMENT),
+        CheckId::WorkloadDisruptionBudget => says(NO_BUDGET) || follows_from_pod(),
+        CheckId::ConfigChanges => finding.next_steps.is_empty() && answer(all).next().is_some(),
         _ => says(RUN_WAITS) && follows_from_pod(),
     };
     if is_minor && finding.verdict == Verdict::Warn {
         return Some(Remark::Minor);
     }
-    let risk = match (finding.verdict, finding.id.as_str()) {
+    let risk = match (finding.verdict, finding.id) {
         (Verdict::Skipped, _) if says(NO_OPERATOR) => return Some(Remark::OtherPlatform),
-        (
-            Verdict::Warn,
-            check_id::WORKLOAD_TERMINATION_GRACE | check_id::SERVICE_NOT_READY_ADDRESSES,
-        ) => return Some(Remark::Minor),
-        (Verdict::Warn, check_id::CLUSTER_PAUSED_BY) if says(GUIDE_WAITS) => {
+        (Verdict::Warn, CheckId::WorkloadTerminationGrace | CheckId::ServiceNotReadyAddresses) => {
             return Some(Remark::Minor);
         }
-        (Verdict::Warn, check_id::VERSION_ONE_WAY_PAIR) if says(ACCEPTED) => "irreversible upgrade",
-        (Verdict::Warn, check_id::WORKLOAD_DOWNTIME) if says(ACCEPTED) => "downtime",
-        (Verdict::Warn, check_id::WORKLOAD_DISRUPTION_BUDGET) if says(DELETES_PODS) => "downtime",
-        (Verdict::Warn, check_id::BAO_AUTO_UNSEAL) if says(STAYS_SEALED) => "manual unsealing",
-        (Verdict::Warn, check_id::BAO_TLS) if says(NO_TLS) && has_sent_token() => "plain HTTP",
-        (Verdict::Ignored, check_id::BACKUP_SNAPSHOT) => "no snapshot",
+        (Verdict::Warn, CheckId::ClusterPausedBy) if says(GUIDE_WAITS) => {
+            return Some(Remark::Minor);
+        }
+        (Verdict::Warn, CheckId::VersionOneWayPair) if says(ACCEPTED) => "irreversible upgrade",
+        (Verdict::Warn, CheckId::WorkloadDowntime) if says(ACCEPTED) => "downtime",
+        (Verdict::Warn, CheckId::WorkloadDisruptionBudget) if says(DELETES_PODS) => "downtime",
+        (Verdict::Warn, CheckId::BaoAutoUnseal) if says(STAYS_SEALED) => "manual unsealing",
+        (Verdict::Warn, CheckId::BaoTls) if says(NO_TLS) && has_sent_token() => "plain HTTP",
+        (Verdict::Ignored, CheckId::BackupSnapshot) => "no snapshot",
         _ => return None,
     };
     Some(Remark::Accepted(risk))
@@ -92,7 +91,7 @@ pub(crate) fn answer(all: &[Finding]) -> impl Iterator<Item = &str> {
         .iter()
         .all(|it| !it.verdict.stops() || !it.missing_flags.is_empty());
     let found = all.iter().filter(move |it| {
-        may_run && it.id == check_id::CHART_BEHIND && it.message.starts_with(RESTARTS)
+        may_run && it.id == CheckId::ChartBehind && it.message.starts_with(RESTARTS)
     });
     found.flat_map(|it| it.message.split("; "))
 }

@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::{
     blue_green_run::Until,
-    check_id,
+    check::CheckId,
     command::Command,
     names::ClusterRef,
     one_way_limit::OneWayLimit,
@@ -125,7 +125,7 @@ impl<'a> UpgradeLine<'a> {
         let waived = self.waivers.iter().fold(command, |command, waiver| {
             match (waiver, self.one_way_limit) {
                 (Waiver::AcceptOneWay, Some(limit)) => command.arg(limit.flag()),
-                (Waiver::IgnoreCheck(id), _) if id != check_id::TRIAL_SERVER => {
+                (Waiver::IgnoreCheck(id), _) if id != CheckId::TrialServer => {
                     command.flag("--ignore-check", id)
                 }
                 (flag, _) => command.arg(flag),

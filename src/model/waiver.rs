@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::check_id;
+use super::check::CheckId;
 
 /// A safety rule that the user has waived with a flag. `--yes` implies no waiver.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -12,7 +12,7 @@ use super::check_id;
 #[serde(rename_all = "camelCase")]
 pub enum Waiver {
     /// `--ignore-check ID`: ignore a preflight check that failed or could not run.
-    IgnoreCheck(String),
+    IgnoreCheck(#[cfg_attr(test, schemars(with = "String"))] CheckId),
     /// `--allow-downtime`: accept that a cluster of one or two voters is down while a pod restarts.
     AllowDowntime,
     /// `--allow-no-snapshot`: continue without a snapshot, although the OpenBaoCluster or an
@@ -31,7 +31,7 @@ pub enum Waiver {
 impl fmt::Display for Waiver {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::IgnoreCheck(id) if id == check_id::TRIAL_SERVER => f.write_str("--no-trial"),
+            Self::IgnoreCheck(id) if *id == CheckId::TrialServer => f.write_str("--no-trial"),
             Self::IgnoreCheck(id) => write!(f, "--ignore-check {id}"),
             Self::AllowDowntime => f.write_str("--allow-downtime"),
             Self::AllowNoSnapshot => f.write_str("--allow-no-snapshot"),

@@ -6,7 +6,7 @@ use crate::{
     event::EventKind,
     model::{
         action::Action,
-        check_id,
+        check::CheckId,
         finding::{Finding, Verdict},
         remark,
     },
@@ -41,7 +41,7 @@ impl Audience {
             (Self::Rehearsal, EventKind::PreflightDone { findings }) => {
                 let findings = without(findings, &|it| {
                     it.verdict == Verdict::Warn
-                        && (it.id == check_id::VERSION_BEHAVIOR
+                        && (it.id == CheckId::VersionBehavior
                             || it.message.contains(remark::MOUNTS_UNREAD))
                 });
                 Some(Cow::Owned(EventKind::PreflightDone { findings }))
@@ -100,8 +100,8 @@ mod tests {
     #[test]
     fn the_guide_repeats_no_warning_but_shows_a_changed_one_and_every_failure() {
         let (old, failed) = (
-            Finding::warn("bao.tls", "expires in May"),
-            Finding::fail("raft.in-sync", "behind"),
+            Finding::warn("bao.tls".into(), "expires in May"),
+            Finding::fail("raft.in-sync".into(), "behind"),
         );
         let audience = Audience::Guided(vec![old.clone(), failed.clone()]);
         let shown = |findings| match audience
@@ -112,7 +112,7 @@ mod tests {
             _ => Vec::new(),
         };
         assert_eq!(shown(vec![old.clone()]), []);
-        let new = Finding::warn("bao.tls", "expires today");
+        let new = Finding::warn("bao.tls".into(), "expires today");
         assert_eq!(shown(vec![old, new.clone(), failed.clone()]), [new, failed]);
     }
 }

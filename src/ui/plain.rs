@@ -416,15 +416,18 @@ mod tests {
     #[test]
     fn brief_warnings_apply_only_on_a_terminal_and_only_if_preflight_passes() {
         for (terminal, other, is_brief) in [
-            (true, Finding::pass("b", ""), true),
-            (true, Finding::fail("b", ""), false),
-            (false, Finding::pass("b", ""), false),
+            (true, Finding::pass("b".into(), ""), true),
+            (true, Finding::fail("b".into(), ""), false),
+            (false, Finding::pass("b".into(), ""), false),
         ] {
             let look = Look {
                 terminal,
                 ..Look::default()
             };
-            let findings = vec![Finding::warn("version.vulnerable", "the details"), other];
+            let findings = vec![
+                Finding::warn("version.vulnerable".into(), "the details"),
+                other,
+            ];
             let event = Event {
                 seq: 1,
                 at: Timestamp::UNIX_EPOCH,

@@ -6,7 +6,7 @@ use textwrap::core::display_width;
 
 use super::wording::sentence;
 use crate::model::{
-    check_id,
+    check::CheckId,
     exit_code::ExitCode,
     finding::{Finding, Verdict, reported},
     remark::{self, Remark},
@@ -41,7 +41,7 @@ impl Digest {
                 text.clone_into(&mut shown.message);
                 digest.date = Some(date.to_owned());
             }
-            if finding.id == check_id::VERSION_VULNERABLE && !is_whole {
+            if finding.id == CheckId::VersionVulnerable && !is_whole {
                 shown.message = remark::without_advisory_ids(&shown.message);
                 shown
                     .next_steps
@@ -113,7 +113,7 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
         if is_brief && matches!(finding.verdict, Verdict::Pass | Verdict::Skipped) {
             continue;
         }
-        let own = finding.id.split('.').next().unwrap_or_default();
+        let own = finding.id.category();
         if own != category {
             category = own;
             writeln!(out, "\n{}", look.paint(Tone::Strong, category))?;
@@ -239,7 +239,7 @@ pub fn summary(findings: &[Finding]) -> String {
 fn id_width<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> usize {
     findings
         .into_iter()
-        .map(|finding| finding.id.chars().count())
+        .map(|finding| finding.id.as_str().chars().count())
         .max()
         .unwrap_or_default()
 }
@@ -285,7 +285,8 @@ mod tests {
     use super::*;
 
     fn root_token() -> Vec<Finding> {
-        let cause = Finding::unknown("auth.login", "a root token").remedy("Use another token");
+        let cause =
+            Finding::unknown("auth.login".into(), "a root token").remedy("Use another token");
         let blocked = ["auth.not-root", "raft.no-strangers"].map(|id| Finding {
             blocked_by: Some("auth.login".to_owned()),
             ..Finding::unknown(id, "a root token")
@@ -330,13 +331,16 @@ mod tests {
     fn only_findings_that_need_attention_get_a_row_unless_verbose_or_failing_on_warnings() {
         let dated = |text| format!("{text} ({} 2026-11-19)", remark::DATA_DATE);
         let findings = vec![
-            Finding::pass("auth.login", ""),
-            Finding::skipped("cluster.claim", remark::NO_OPERATOR),
-            Finding::warn("version.one-way-pair", dated(remark::ACCEPTED)),
-            Finding::warn("version.behavior", dated("PKI changes")),
-            Finding::warn("workload.termination-grace", "10 s"),
-            Finding::warn("bao.tls", remark::NO_TLS),
-            Finding::warn("bao.auto-unseal", "the configuration could not be read"),
+            Finding::pass("auth.login".into(), ""),
+            Finding::skipped("cluster.claim".into(), remark::NO_OPERATOR),
+            Finding::warn("version.one-way-pair".into(), dated(remark::ACCEPTED)),
+            Finding::warn("version.behavior".into(), dated("PKI changes")),
+            Finding::warn("workload.termination-grace".into(), "10 s"),
+            Finding::warn("bao.tls".into(), remark::NO_TLS),
+            Finding::warn(
+                "bao.auto-unseal".into(),
+                "the configuration could not be read",
+            ),
         ];
         let shown = |code, detail| {
             let (mut out, look) = (
@@ -386,7 +390,8 @@ mod tests {
             (ExitCode::Ok, "1 warning\n"),
             (ExitCode::PreflightWarned, "1 warning; see version.known\n"),
         ] {
-            let report = PreflightReport::new(code, vec![Finding::warn("version.known", "new")]);
+            let report =
+                PreflightReport::new(code, vec![Finding::warn("version.known".into(), "new")]);
             let mut out = Vec::new();
             write(&mut out, Look::default(), &report).expect("written");
             let text = String::from_utf8(out).expect("UTF-8");
@@ -399,10 +404,10 @@ mod tests {
         let report = PreflightReport::new(
             ExitCode::PreflightFailed,
             vec![
-                Finding::pass("kube.reachable", "API server 1.33"),
-                Finding::fail("kube.admission", "patch statefulsets is denied")
+                Finding::pass("kube.reachable".into(), "API server 1.33"),
+                Finding::fail("kube.admission".into(), "patch statefulsets is denied")
                     .remedy("add --as-operator\nor --maintenance-override"),
-                Finding::unknown("raft.in-sync", "prod-2 does not answer"),
+                Finding::unknown("raft.in-sync".into(), "prod-2 does not answer"),
             ],
         );
         let mut out = Vec::new();

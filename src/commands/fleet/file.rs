@@ -286,7 +286,7 @@ impl Entry {
         let access = &self.access;
         let operator = access.as_operator.as_ref().and_then(AsOperator::account);
         let unknown = self.waivers.iter().find_map(|waiver| match waiver {
-            Waiver::IgnoreCheck(id) => check_ids::why_unknown(id),
+            Waiver::IgnoreCheck(id) => check_ids::why_unknown(*id),
             _ => None,
         });
         let why = match (&self.name, &self.selector, &self.namespace) {

@@ -15,7 +15,7 @@ use crate::{
     },
     error::Error,
     model::{
-        check_id,
+        check::CheckId,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
         next_step::NextStep,
@@ -43,7 +43,7 @@ impl Question {
             Some("--allow-downtime") => Some(Self::Downtime),
             Some("--wait-for-unseal") => Some(Self::ManualUnseal),
             Some("--snapshot") => Some(Self::Snapshot),
-            None if check_id::OF_TOKEN.contains(&finding.id.as_str()) => Some(Self::Token),
+            None if finding.id.is_of_token() => Some(Self::Token),
             _ => None,
         }
     }
@@ -77,8 +77,8 @@ fn triage<'a>(
 
 fn applies_after_migration(finding: &Finding) -> bool {
     Question::of(finding).is_some()
-        || check_id::OF_VERSION.contains(&finding.id.as_str())
-            && finding.id != check_id::VERSION_REMOVED_STORAGE
+        || finding.id.is_of_version()
+            && finding.id != CheckId::VersionRemovedStorage
             && finding.verdict != Verdict::Unknown
 }
 
@@ -271,7 +271,7 @@ mod tests {
             needing("backup.snapshot", "--snapshot prod.snap"),
             needing("workload.downtime", "--allow-downtime"),
             needing("workload.disruption-budget", "--allow-downtime"),
-            Finding::warn("version.behavior", ""),
+            Finding::warn("version.behavior".into(), ""),
         ];
         let expected = vec![Question::Downtime, Question::Snapshot];
         assert_eq!(questions(&findings, &[]), Ok(expected));
@@ -282,8 +282,8 @@ mod tests {
     #[test]
     fn a_failed_safety_check_refuses_before_any_question() {
         for cause in [
-            Finding::fail("raft.in-sync", ""),
-            Finding::unknown("raft.in-sync", ""),
+            Finding::fail("raft.in-sync".into(), ""),
+            Finding::unknown("raft.in-sync".into(), ""),
             needing(
                 "workload.statefulset",
                 "--ignore-check workload.statefulset",
@@ -301,15 +301,15 @@ mod tests {
     #[test]
     fn a_migration_waits_for_the_questions_and_the_checks_of_the_target() {
         let mut findings = vec![
-            Finding::fail(check_id::WORKLOAD_STORAGE, ""),
-            Finding::fail(check_id::VERSION_REMOVED_STORAGE, ""),
+            Finding::fail(CheckId::WorkloadStorage, ""),
+            Finding::fail(CheckId::VersionRemovedStorage, ""),
             needing("bao.auto-unseal", "--wait-for-unseal"),
-            Finding::fail(check_id::VERSION_REMOVED_PLUGINS, ""),
+            Finding::fail(CheckId::VersionRemovedPlugins, ""),
         ];
         findings.retain(applies_after_migration);
         assert_eq!(
             questions(&findings, &[]),
-            Err(vec![check_id::VERSION_REMOVED_PLUGINS.to_owned()])
+            Err(vec![CheckId::VersionRemovedPlugins])
         );
         assert_eq!(
             questions(&findings[..1], &[]),
@@ -320,8 +320,8 @@ mod tests {
     #[test]
     fn a_weak_token_is_replaced_before_an_inconclusive_check_refuses() {
         let findings = [
-            Finding::fail(check_id::AUTH_CAPABILITIES, ""),
-            Finding::unknown("raft.autopilot", ""),
+            Finding::fail(CheckId::AuthCapabilities, ""),
+            Finding::unknown("raft.autopilot".into(), ""),
         ];
         assert_eq!(questions(&findings, &[]), Ok(vec![Question::Token]));
     }

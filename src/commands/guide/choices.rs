@@ -22,7 +22,7 @@ use crate::{
     error::Error,
     k8s::Comparing,
     model::{
-        check_id, evidence::Evidence, names::ClusterRef, version::Version,
+        check::CheckId, evidence::Evidence, names::ClusterRef, version::Version,
         version_data::VersionData,
     },
     ui::wording::count,
@@ -162,7 +162,7 @@ impl<E: Environment> Guide<'_, E> {
                 .map(|it| offered[it].clone());
         }
         if self.to.is_some() {
-            self.in_menu = &[check_id::VERSION_ONE_WAY_PAIR, check_id::VERSION_VULNERABLE];
+            self.in_menu = &[CheckId::VersionOneWayPair, CheckId::VersionVulnerable];
         } else if needs_restart {
             self.answer("--restart");
         }
@@ -186,7 +186,7 @@ impl<E: Environment> Guide<'_, E> {
             let is_wanted = match declared.without_vendor_suffix().cmp(from?) {
                 Ordering::Greater => true,
                 Ordering::Equal => false,
-                Ordering::Less => waived.iter().any(|it| it == check_id::VERSION_NO_DOWNGRADE),
+                Ordering::Less => waived.iter().any(|it| it == CheckId::VersionNoDowngrade),
             };
             is_wanted.then(|| {
                 self.user.say(&format!("It is already set to {declared}."));

@@ -14,7 +14,7 @@ use crate::{
     model::{
         chart::{InstalledChart, TemplateOwner, helm_upgrade_to, nested},
         chart_hold::ChartHold,
-        check_id,
+        check::CheckId,
         command::Command,
         exit_code::ExitCode,
         finding::Verdict,
@@ -91,7 +91,7 @@ impl<E: Environment> Guide<'_, E> {
     ) -> Result<(), Error> {
         let (session, mut findings) = Box::pin(self.check()).await?;
         // The next step holds the rollout, and the plan repeats the accepted risks.
-        findings.retain(|it| it.id != check_id::CHART_STRATEGY || it.verdict != Verdict::Warn);
+        findings.retain(|it| it.id != CheckId::ChartStrategy || it.verdict != Verdict::Warn);
         self.user.say("The checks pass.");
         self.show_warnings(findings);
         if from.is_none_or(|it| it.line() != to.line()) {

@@ -5,25 +5,21 @@ use crate::{
     commands::shown,
     decide::preflight,
     error::Error,
-    model::{command, exit_code::ExitCode, finding::Finding, nearest::nearest},
+    model::{check::CheckId, command, exit_code::ExitCode, finding::Finding, nearest::nearest},
     ui::{
         Screen,
         document::{Check, CheckList, Document},
     },
 };
 
-/// The ID and description of every check, in report order.
-fn all_checks() -> impl Iterator<Item = &'static (&'static str, &'static str)> {
-    preflight::CHECKS
-        .iter()
-        .chain(preflight::blue_green::CHECKS)
-        .chain(preflight::chart::CHECKS)
+fn all_ids() -> impl Iterator<Item = &'static str> {
+    CheckId::ALL.iter().map(|it| it.as_str())
 }
 
 /// Rejects unknown check IDs before the cluster is contacted. A mistyped `--ignore-check` would
 /// waive nothing, and a mistyped `--only` would give an empty report that passes.
 pub(crate) fn reject_unknown(command: &Command) -> Result<(), Error> {
-    let is_id = |id: &str| all_checks().any(|(check, _)| *check == id);
+    let is_id = |id: &str| all_ids().any(|check| check == id);
     let (waivers, only): (Option<&WaiverArgs>, &[String]) = match command {
         Command::Preflight(typed) => (Some(&typed.waivers), &typed.only),
         Command::Upgrade(typed) => (Some(&typed.change().waivers), &[]),
@@ -45,30 +41,37 @@ pub(crate) fn reject_unknown(command: &Command) -> Result<(), Error> {
     if let Some(id) = ignored.iter().find(|id| !is_id(id)) {
         return Err(unknown_id_error("--ignore-check", id));
     }
-    let is_category = |id: &str| all_checks().any(|(check, _)| category(check) == id);
+    let is_category = |id: &str| CheckId::ALL.iter().any(|it| it.category() == id);
     let wrong = only.iter().find(|id| !is_id(id) && !is_category(id));
     wrong.map_or(Ok(()), |id| Err(unknown_id_error("--only", id)))
 }
 
 /// Returns an error message if `id`, from a fleet file, is not the ID of a check.
-pub(crate) fn why_unknown(id: &str) -> Option<String> {
-    let ids = || all_checks().map(|(check, _)| *check);
-    let guess = nearest(id, ids()).map(|check| format!("; did you mean {check}?"));
-    let why = format!("there is no check {id:?}{}", guess.unwrap_or_default());
-    ids().all(|check| check != id).then_some(why)
+pub(crate) fn why_unknown(id: CheckId) -> Option<String> {
+    let CheckId::Other(id) = id else {
+        return None;
+    };
+    let guess = nearest(id, all_ids()).map(|check| format!("; did you mean {check}?"));
+    Some(format!(
+        "there is no check {id:?}{}",
+        guess.unwrap_or_default()
+    ))
 }
 
 /// Whether `--only` selects this check, by its ID or its category. Without `--only`, every check is
 /// selected.
-pub(crate) fn is_selected(check: &str, only: &[String]) -> bool {
-    only.is_empty() || only.iter().any(|id| id == check || id == category(check))
+pub(crate) fn is_selected(check: CheckId, only: &[String]) -> bool {
+    only.is_empty()
+        || only
+            .iter()
+            .any(|id| id == check.as_str() || id == check.category())
 }
 
 /// Fails if an ID in `--only` matches no finding, because an empty report would pass.
 pub(crate) fn require_findings(findings: &[Finding], only: &[String]) -> Result<(), Error> {
     let is_there = |id: &String| {
         let id = std::slice::from_ref(id);
-        findings.iter().any(|one| is_selected(&one.id, id))
+        findings.iter().any(|one| is_selected(one.id, id))
     };
     only.iter().find(|id| !is_there(id)).map_or(Ok(()), |id| {
         let message = format!("--only: check {id} does not apply to this kind of upgrade");
@@ -78,21 +81,17 @@ pub(crate) fn require_findings(findings: &[Finding], only: &[String]) -> Result<
 
 /// `baoctl preflight --list-checks`.
 pub(crate) fn list(screen: Screen) -> Result<ExitCode, Error> {
-    let checks = all_checks().map(|(id, asks)| Check {
-        id: (*id).to_owned(),
-        asks: (*asks).to_owned(),
+    let checks = CheckId::ALL.iter().map(|id| Check {
+        id: id.to_string(),
+        asks: id.rules().description.to_owned(),
     });
     let document = Document::CheckList(Box::new(CheckList::new(checks.collect())));
     shown(screen.present(&document), ExitCode::Ok)
 }
 
-fn category(check: &str) -> &str {
-    check.split('.').next().unwrap_or_default()
-}
-
 fn unknown_id_error(flag: &str, id: &str) -> Error {
     let error = Error::new(ExitCode::Usage, format!("{flag}: there is no check {id:?}"));
-    let error = match nearest(id, all_checks().map(|(check, _)| *check)) {
+    let error = match nearest(id, all_ids()) {
         Some(check) => error.hint(format!("Did you mean {check}?")),
         None => error,
     };

@@ -8,7 +8,7 @@ use crate::{
     bao::Transport,
     commands::{connect::session::Session, snapshot},
     error::Error,
-    model::{check_id::BACKUP_SNAPSHOT, finding::Finding},
+    model::{check::CheckId, finding::Finding},
     ports::Clock,
     ui::Screen,
 };
@@ -43,11 +43,11 @@ pub(super) async fn check<T: Transport, C: Clock + Clone + 'static>(
     match save(session, screen, path).await {
         Ok(file) => {
             let _ = screen.note(&describe(&file));
-            Finding::pass(BACKUP_SNAPSHOT, describe(&file))
+            Finding::pass(CheckId::BackupSnapshot, describe(&file))
         }
         Err(error) => {
             let error = error.body();
-            Finding::fail(BACKUP_SNAPSHOT, error.message).steps(error.next_steps)
+            Finding::fail(CheckId::BackupSnapshot, error.message).steps(error.next_steps)
         }
     }
 }

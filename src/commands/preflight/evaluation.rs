@@ -34,7 +34,7 @@ use crate::{
     k8s::{Candidate, Rollout},
     model::{
         change::Aspect,
-        check_id,
+        check::CheckId,
         checked_input::ConfigVersion,
         fact::Fact,
         finding::{Finding, Verdict, update},
@@ -201,7 +201,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         Box::pin(self.complete_survey(run, survey)).await;
         let mut report = preflight::check(&self.intent, run, self.resumed, survey);
         let needs_keys =
-            |it: &Finding| it.id == check_id::BAO_AUTO_UNSEAL && it.verdict == Verdict::Warn;
+            |it: &Finding| it.id == CheckId::BaoAutoUnseal && it.verdict == Verdict::Warn;
         if report.findings.iter().any(needs_keys) {
             let failure = Box::pin(unseal_test::check_connection(
                 self.session,
@@ -317,8 +317,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         )
         .err()?
         .body();
-        let finding =
-            Finding::fail(check_id::BACKUP_SNAPSHOT, error.message).steps(error.next_steps);
+        let finding = Finding::fail(CheckId::BackupSnapshot, error.message).steps(error.next_steps);
         if !Path::new(file).is_file() {
             return Some(finding);
         }
@@ -356,7 +355,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             && matches!(assignment.proof, Proof::None | Proof::Image);
         if is_optional && is_denied(&self.session.kubernetes).await {
             let skipped = trial::pending(&Err(
-                "you may not run a trial, so a standby tries the change first",
+                "you may not run a trial, so a standby tries the change first"
             ));
             update(&mut evaluation.findings, vec![skipped]);
             return None;

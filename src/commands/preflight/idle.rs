@@ -10,7 +10,7 @@ use crate::{
     decide::{facts::pending::changed_key, preflight::idle},
     error::Error,
     model::{
-        check_id,
+        check::CheckId,
         finding::{Finding, Verdict},
         server_config::Server,
         trial::{Assignment, Reason},
@@ -44,7 +44,7 @@ pub(crate) async fn check_changed_key<T: Transport, C: Clock + Clone + 'static>(
     let Some((message, step)) = changed_key(&reading.evidence.pending, &first.observed) else {
         return Ok(Vec::new());
     };
-    let untried = Finding::unknown(check_id::CONFIG_SEAL, &message);
+    let untried = Finding::unknown(CheckId::ConfigSeal, &message);
     let Some(screen) = trial.filter(|_| !session.is_simulated) else {
         return Ok(vec![untried.steps([step])]);
     };
@@ -60,7 +60,7 @@ pub(crate) async fn check_changed_key<T: Transport, C: Clock + Clone + 'static>(
     let findings = Box::pin(run_trial(screen, session, &first.observed, planned)).await;
     let conclude = |finding: Finding| match finding.verdict {
         verdict if verdict.stops() => finding.remedy(format!("Restore the key: {message}")),
-        Verdict::Warn if finding.id == check_id::TRIAL_SERVER => untried
+        Verdict::Warn if finding.id == CheckId::TrialServer => untried
             .clone()
             .remedy(finding.message)
             .steps([step.clone()]),

@@ -65,7 +65,7 @@ use crate::{
     error::Error,
     k8s::Manifests,
     model::{
-        check_id,
+        check::CheckId,
         cluster::Cluster,
         command::Command,
         evidence::Evidence,
@@ -293,7 +293,7 @@ fn build_report(
     mut findings: Vec<Finding>,
     (from, to): (Option<Version>, Option<Version>),
 ) -> Document {
-    findings.retain(|finding| check_ids::is_selected(&finding.id, &arguments.only));
+    findings.retain(|finding| check_ids::is_selected(finding.id, &arguments.only));
     let refused = refusal(&findings);
     let code = match &refused {
         Some(error) => error.exit_code(),
@@ -322,8 +322,7 @@ fn kept_halt(reading: &Reading, run: &Run, aim: Aim<'_>) -> Option<Finding> {
     }
     let refusal = unattended::kept_halt(reading.facts())?;
     Some(
-        Finding::fail(check_id::CLUSTER_UNFINISHED_UPGRADE, refusal.message)
-            .steps(refusal.next_steps),
+        Finding::fail(CheckId::ClusterUnfinishedUpgrade, refusal.message).steps(refusal.next_steps),
     )
 }
 
@@ -342,10 +341,10 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
 ) -> Vec<Finding> {
     let session = checks.session;
     let (mut findings, mut survey) = (evaluation.findings, evaluation.survey);
-    let is_selected = |id: &str| check_ids::is_selected(id, &arguments.only);
+    let is_selected = |id: CheckId| check_ids::is_selected(id, &arguments.only);
     let passes = |all: &[Finding]| {
         !all.iter()
-            .any(|it| it.verdict.stops() && is_selected(&it.id))
+            .any(|it| it.verdict.stops() && is_selected(it.id))
     };
     // The guide's upgrade follows at once, and does all this after its own confirmation.
     let may_create = caller.screen.is_some()
@@ -355,7 +354,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         session.kubernetes.kube.allow_account_creation();
         let mut later = Box::pin(checks.evaluate_after_login(run, &mut survey)).await;
         // The design of the trial has refined these.
-        later.retain(|it| ![check_id::TRIAL_SERVER, check_id::CONFIG_UNTESTED].contains(&&*it.id));
+        later.retain(|it| ![CheckId::TrialServer, CheckId::ConfigUntested].contains(&it.id));
         finding::update(&mut findings, later);
     }
     finding::update(&mut findings, Vec::from_iter(halt));
@@ -363,7 +362,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     let migrates_seal = evaluation.restart == Restart::ByUser && !caller.is_guided;
     let is_needed = (evaluation.restart == Restart::ByRun || caller.is_guided)
         && may_create
-        && is_selected(check_id::TRIAL_SERVER)
+        && is_selected(CheckId::TrialServer)
         && passes(&findings);
     if let Some((screen, planned)) = caller.screen.zip(planned)
         && (is_needed || checks.intent.trial == TrialUse::Forced)
@@ -381,7 +380,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     if let Some((screen, path)) = caller.screen.zip(arguments.snapshot.as_deref())
         && precedes_irreversible_step
         && may_create
-        && is_selected(check_id::BACKUP_SNAPSHOT)
+        && is_selected(CheckId::BackupSnapshot)
         && passes(&findings)
     {
         let saved = Box::pin(early_snapshot::check(session, screen, path)).await;
@@ -434,9 +433,7 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
             evidence.servers(),
         ))
         .await;
-        findings.extend(
-            replacement.filter(|it| !waivers.contains(&Waiver::IgnoreCheck(it.id.clone()))),
-        );
+        findings.extend(replacement.filter(|it| !waivers.contains(&Waiver::IgnoreCheck(it.id))));
         findings.extend(Box::pin(run_trial(screen, session, observed, planned)).await);
     }
     Ok(findings)

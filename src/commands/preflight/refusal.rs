@@ -3,7 +3,7 @@
 use crate::{
     error::Error,
     model::{
-        check_id,
+        check::CheckId,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
         next_step::NextStep,
@@ -36,8 +36,7 @@ pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<
 /// failed.
 pub(crate) fn extend_ca_error(error: Error, findings: &[Finding], last: Vec<NextStep>) -> Error {
     let mut others = stopping_findings(findings);
-    others
-        .retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != check_id::BAO_TLS);
+    others.retain(|(finding, _)| finding.verdict == Verdict::Fail && finding.id != CheckId::BaoTls);
     add_other_failures(error.needs(flags_for(findings)), &others, last)
 }
 
@@ -52,9 +51,9 @@ fn flags_for(findings: &[Finding]) -> Vec<&str> {
                 .iter()
                 .filter_map(|it| it.split([' ', '=']).next()),
         );
-        flags.extend((finding.id == check_id::AUTH_LOGIN).then_some("--auth-role"));
+        flags.extend((finding.id == CheckId::AuthLogin).then_some("--auth-role"));
     }
-    if stops(check_id::BAO_TLS) && !stops(check_id::WORKLOAD_REPLICAS_READY) {
+    if stops(CheckId::BaoTls) && !stops(CheckId::WorkloadReplicasReady) {
         flags.extend(["--ca-cert", "--tls-server-name"]);
     }
     flags
@@ -98,9 +97,9 @@ mod tests {
     fn the_error_reports_unreachable_servers_instead_of_the_login_check_they_block() {
         let hindered = Finding {
             blocked_by: Some("bao.unsealed".to_owned()),
-            ..Finding::unknown("auth.login", "no leader")
+            ..Finding::unknown("auth.login".into(), "no leader")
         };
-        let cause = Finding::unknown("bao.unsealed", "prod-0: pass --client-cert FILE");
+        let cause = Finding::unknown("bao.unsealed".into(), "prod-0: pass --client-cert FILE");
         let body = refusal(&[hindered, cause]).expect("unknown stops").body();
         assert_eq!(
             body.message,
@@ -112,8 +111,8 @@ mod tests {
 
     #[test]
     fn the_error_lists_failed_checks_before_inconclusive_ones_with_each_remedy() {
-        let unknown = Finding::unknown("auth.login", "denied").remedy("Use another token");
-        let failed = Finding::fail("cluster.paused-by", "paused").remedy("Pass --end-pause");
+        let unknown = Finding::unknown("auth.login".into(), "denied").remedy("Use another token");
+        let failed = Finding::fail("cluster.paused-by".into(), "paused").remedy("Pass --end-pause");
         let body = refusal(&[unknown, failed]).expect("both stop").body();
         assert!(body.message.contains("cluster.paused-by"), "{body:?}");
         let hint = body.hint.unwrap_or_default();

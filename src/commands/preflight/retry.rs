@@ -6,8 +6,11 @@ use crate::{
     commands::connect::first_reads::PAUSE,
     decide::{facts::pod_failure, preflight::only_unknown},
     model::{
-        check_id, connection_failure::ConnectionFailure, finding::Finding,
-        observation::Observation, survey::Survey,
+        check::{CheckId, Excuse},
+        connection_failure::ConnectionFailure,
+        finding::Finding,
+        observation::Observation,
+        survey::Survey,
     },
     ports::{Clock, PortError},
 };
@@ -49,7 +52,7 @@ impl<'a, C: Clock> Retry<'a, C> {
     /// Returns whether to evaluate the checks again, and pauses first if so.
     pub(super) async fn pause_for_retry(&mut self, findings: &[Finding], survey: &Survey) -> bool {
         let is_refused = survey.login_failure.is_some() || is_login_forbidden(survey);
-        if is_refused && stopping_check_ids(findings).all(|id| id == check_id::AUTH_LOGIN) {
+        if is_refused && stopping_check_ids(findings).all(|id| id == CheckId::AuthLogin) {
             self.refused_logins += 1;
         } else {
             self.refused_logins = 0;
@@ -57,7 +60,7 @@ impl<'a, C: Clock> Retry<'a, C> {
         // Permanently unreachable servers end the retries only if the seal or TLS check stops the
         // run. In a resumed run, or if the check is waived, such servers cause only a warning.
         let needs_servers = stopping_check_ids(findings)
-            .any(|id| [check_id::BAO_UNSEALED, check_id::BAO_TLS].contains(&id));
+            .any(|id| [CheckId::BaoUnsealed, CheckId::BaoTls].contains(&id));
         let cannot_clear = self.refused_logins >= REFUSED_LOGINS
             || (needs_servers && is_permanently_unreachable(&survey.observed));
         let waited = self.clock.monotonic().saturating_sub(self.began) + PAUSE;
@@ -77,11 +80,11 @@ impl<'a, C: Clock> Retry<'a, C> {
             .flat_map(|set| &set.pods)
             .any(|it| pod_failure::class(it).is_some());
         // The user must learn at once that Kubernetes replaces pods without any check.
-        let is_rolling = stopping_check_ids(findings).any(|id| id == check_id::CHART_STRATEGY);
+        let is_rolling = stopping_check_ids(findings).any(|id| id == CheckId::ChartStrategy);
         let again = if is_starting
             && !has_failed
             && !is_rolling
-            && stopping_check_ids(findings).any(is_about_health)
+            && stopping_check_ids(findings).any(|id| id.is_excused_by(Excuse::StartingPod))
         {
             waited <= self.grown.1 + self.patience * STARTS
         } else {
@@ -107,20 +110,9 @@ impl<'a, C: Clock> Retry<'a, C> {
 
 /// Returns the ID of each check that stops the run. If a check is blocked by another check, returns
 /// the ID of the blocking check instead.
-fn stopping_check_ids(findings: &[Finding]) -> impl Iterator<Item = &str> {
+fn stopping_check_ids(findings: &[Finding]) -> impl Iterator<Item = CheckId> {
     let stopping = findings.iter().filter(|it| it.verdict.stops());
-    stopping.map(|it| it.blocked_by.as_deref().unwrap_or(&it.id))
-}
-
-fn is_about_health(check: &str) -> bool {
-    [
-        check_id::WORKLOAD_REPLICAS_READY,
-        check_id::WORKLOAD_DISRUPTION_BUDGET,
-        check_id::BAO_UNSEALED,
-        check_id::RAFT_IN_SYNC,
-        check_id::RAFT_VOTERS_ARE_PODS,
-    ]
-    .contains(&check)
+    stopping.map(|it| it.blocked_by.unwrap_or(it.id))
 }
 
 /// Whether the login check ended with a `Forbidden` error. This covers the case in which baoctl

@@ -7,7 +7,7 @@ use std::{
 
 use sha2::{Digest as _, Sha256};
 
-use crate::model::{check_id::BACKUP_SNAPSHOT, finding::Finding, record::SnapshotRecord};
+use crate::model::{check::CheckId, finding::Finding, record::SnapshotRecord};
 
 fn sha256(file: &str) -> io::Result<String> {
     let (mut file, mut digest, mut piece) = (File::open(file)?, Sha256::new(), vec![0; 64 << 10]);
@@ -30,7 +30,7 @@ pub(super) fn check(saved: &SnapshotRecord, is_waived: bool) -> Option<Finding> 
     let Some(found) = fs::metadata(file).ok().filter(fs::Metadata::is_file) else {
         let message = format!("the run saved its snapshot to {file}, which is not here");
         let remedy = "Check that you still have it. Only a snapshot can undo this upgrade";
-        return Some(Finding::warn(BACKUP_SNAPSHOT, message).remedy(remedy));
+        return Some(Finding::warn(CheckId::BackupSnapshot, message).remedy(remedy));
     };
     let why = if found.len() == saved.bytes {
         match sha256(file) {
@@ -38,7 +38,7 @@ pub(super) fn check(saved: &SnapshotRecord, is_waived: bool) -> Option<Finding> 
             Ok(_) => "it has another checksum".to_owned(),
             Err(error) => {
                 let message = format!("cannot check the run's snapshot {file}: {error}");
-                return Some(Finding::warn(BACKUP_SNAPSHOT, message));
+                return Some(Finding::warn(CheckId::BackupSnapshot, message));
             }
         }
     } else {
@@ -46,9 +46,9 @@ pub(super) fn check(saved: &SnapshotRecord, is_waived: bool) -> Option<Finding> 
     };
     let message = format!("{file} is not the snapshot that the run saved: {why}");
     Some(if is_waived {
-        Finding::warn(BACKUP_SNAPSHOT, message)
+        Finding::warn(CheckId::BackupSnapshot, message)
     } else {
-        Finding::fail(BACKUP_SNAPSHOT, message).remedy(
+        Finding::fail(CheckId::BackupSnapshot, message).remedy(
             "Put that snapshot back. Or save another with `baoctl snapshot save`, and pass \
              --allow-no-snapshot",
         )

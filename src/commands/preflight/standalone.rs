@@ -11,7 +11,7 @@ use crate::{
     decide::{preflight::restart_offer, run_choice::unattended::Commit},
     error::Error,
     model::{
-        check_id,
+        check::CheckId,
         command::Command,
         finding::{Finding, Verdict},
         halt::before_container_log,
@@ -62,7 +62,7 @@ pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static
     if restart_offer(&findings).is_some() && request.change.run.yes && !request.dry_run {
         findings = Box::pin(try_unless_recent(session, request, reading)).await?;
     }
-    findings.sort_by_key(|it| it.id == check_id::WORKLOAD_STORAGE);
+    findings.sort_by_key(|it| it.id == CheckId::WorkloadStorage);
     let suggestions = Suggestions::default().within(session);
     for finding in &mut findings {
         finding.next_steps = suggestions.steps(&finding.next_steps);
@@ -133,8 +133,8 @@ fn date_advice(findings: &mut Vec<Finding>, at: Timestamp, cluster: &ClusterRef)
     }
     let is_limit = |it: &&Finding| {
         !it.verdict.stops()
-            && (it.id == check_id::TRIAL_SERVER
-                || it.id == check_id::CONFIG_UNTESTED && it.verdict == Verdict::Warn)
+            && (it.id == CheckId::TrialServer
+                || it.id == CheckId::ConfigUntested && it.verdict == Verdict::Warn)
     };
     let limits = findings.iter().filter(is_limit);
     let limits = limits.map(|it| NextStep::note(format!("{}: {}", it.id, it.message)));
@@ -144,7 +144,7 @@ fn date_advice(findings: &mut Vec<Finding>, at: Timestamp, cluster: &ClusterRef)
     );
     let steps: Vec<NextStep> = limits.chain([again]).collect();
     findings.retain(|it| it.verdict.stops());
-    findings.sort_by_key(|it| it.id == check_id::WORKLOAD_STORAGE);
+    findings.sort_by_key(|it| it.id == CheckId::WorkloadStorage);
     if let Some(first) = findings.first_mut() {
         first.next_steps.splice(0..0, steps);
     }

@@ -2,7 +2,7 @@
 
 use crate::{
     commands::connect::session::Session,
-    model::{check_id, finding::Finding, observation::Observation, sanitize::sanitized},
+    model::{check::CheckId, finding::Finding, observation::Observation, sanitize::sanitized},
     ports::Clock,
 };
 
@@ -33,7 +33,7 @@ pub(crate) async fn check_connection<T, C: Clock + 'static>(
          {error}"
     );
     Some(
-        Finding::warn(check_id::BAO_AUTO_UNSEAL, message).remedy(
+        Finding::warn(CheckId::BaoAutoUnseal, message).remedy(
             "Before you continue, make sure that you can unseal a server in your usual way",
         ),
     )

@@ -54,7 +54,7 @@ pub(super) fn with_faults(scenario: &Scenario) -> Command {
 /// The flags that waive these safety checks.
 pub(super) fn waiver_words(waivers: &[Waiver]) -> Vec<String> {
     let words = |waiver: &Waiver| match waiver {
-        Waiver::IgnoreCheck(id) => vec!["--ignore-check".to_owned(), id.clone()],
+        Waiver::IgnoreCheck(id) => vec!["--ignore-check".to_owned(), id.to_string()],
         other => vec![other.to_string()],
     };
     waivers.iter().flat_map(words).collect()

@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use crate::{
     event::{Event, EventKind},
     model::{
-        check_id,
+        check::CheckId,
         exit_code::ExitCode,
         finding::{Finding, Verdict},
         halt::HaltReason,
@@ -48,7 +48,7 @@ impl OutputState {
     /// Whether the last process could not roll back, because the new version has been leader.
     pub(super) fn is_shut(&self) -> bool {
         let refused = |finding: &Finding| {
-            finding.id == check_id::VERSION_NO_DOWNGRADE && finding.verdict == Verdict::Fail
+            finding.id == CheckId::VersionNoDowngrade && finding.verdict == Verdict::Fail
         };
         let halted = matches!(
             self.halt,

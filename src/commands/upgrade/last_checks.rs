@@ -21,7 +21,7 @@ use crate::{
     engine,
     event::EventKind,
     model::{
-        check_id,
+        check::CheckId,
         finding::{self, Finding, Verdict},
         next_step::NextStep,
         observation::Observation,
@@ -157,7 +157,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 let message = format!("{}: {}", finding.id, finding.message);
                 self.emit(EventKind::Warning { message }).await;
                 show.result.findings.push(finding);
-            } else if finding.id == check_id::TRIAL_SERVER && finding.verdict == Verdict::Pass {
+            } else if finding.id == CheckId::TrialServer && finding.verdict == Verdict::Pass {
                 show.result.findings.push(finding);
             }
         }
@@ -215,7 +215,7 @@ async fn check_plan_is_current<T: Transport, C: Clock + Clone + 'static>(
              late to return to {}",
             run.target.version, run.from
         );
-        Finding::fail(check_id::BACKUP_SNAPSHOT, message)
+        Finding::fail(CheckId::BackupSnapshot, message)
             .remedy("Keep any earlier snapshot, and repeat this command to see the new plan")
     })
 }

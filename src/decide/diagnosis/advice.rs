@@ -19,7 +19,7 @@ use crate::{
     model::{
         action::Action,
         chart_hold::switch_to_on_delete,
-        check_id,
+        check::CheckId,
         command::Command,
         connection_failure::ConnectionFailure,
         fact::Fact,
@@ -100,7 +100,7 @@ impl Halted<'_> {
                 self.to_resume(THEN),
                 waive(
                     "Only if you know that the new pods can use the seal",
-                    check_id::BAO_SEAL_SERVICE,
+                    CheckId::BaoSealService,
                 ),
             ]),
             HaltCause::Plugin => {
@@ -117,7 +117,7 @@ impl Halted<'_> {
                 self.to_resume(AFTER_THE_FIX),
                 waive(
                     "Only if you know that the pod can return",
-                    check_id::WORKLOAD_REPLACEMENT,
+                    CheckId::WorkloadReplacement,
                 ),
             ]),
             HaltCause::Unstable => {
@@ -133,7 +133,7 @@ impl Halted<'_> {
                 steps.extend(self.rollback());
                 steps.push(waive(
                     "To continue without checking the mounts",
-                    check_id::VERSION_REMOVED_PLUGINS,
+                    CheckId::VersionRemovedPlugins,
                 ));
                 steps.extend(self.diagnosis());
             }

@@ -3,7 +3,7 @@
 //! (`docs/facts/operator.md` P44).
 
 use crate::model::{
-    check_id,
+    check::CheckId,
     cluster::Cluster,
     command::Command,
     next_step::NextStep,
@@ -11,7 +11,7 @@ use crate::model::{
 };
 
 /// The ID of the preflight check for an unfinished migration.
-pub(crate) const CHECK: &str = check_id::CLUSTER_MIGRATION;
+pub(crate) const CHECK: CheckId = CheckId::ClusterMigration;
 
 /// Why the cluster must not be changed, and what to do. Returns `None` if no migration is
 /// suspected.

@@ -16,7 +16,7 @@ use crate::{
     model::{
         action::{Action, Hold},
         blocker::Blocker,
-        check_id,
+        check::CheckId,
         cluster::{Cluster, ImageFailurePolicy},
         fact::Fact,
         halt::{Halt, HaltReason},
@@ -34,7 +34,7 @@ use crate::{
 
 /// The ID of the preflight check for template rendering. If the user waives it, baoctl sets only
 /// the image and keeps the operator paused.
-pub(crate) const CHECK: &str = check_id::OPERATOR_TEMPLATE;
+pub(crate) const CHECK: CheckId = CheckId::OperatorTemplate;
 
 /// The maximum number of times that one process unpauses the operator.
 const ATTEMPTS: u32 = 3;
@@ -83,7 +83,7 @@ pub(crate) fn is_refused(run: &RunRecord, cluster: &Cluster) -> bool {
 }
 
 pub(crate) fn waiver() -> Waiver {
-    Waiver::IgnoreCheck(CHECK.to_owned())
+    Waiver::IgnoreCheck(CHECK)
 }
 
 pub(crate) fn is_waived(run: &RunRecord) -> bool {

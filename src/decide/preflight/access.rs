@@ -2,7 +2,7 @@
 //! the planned writes.
 
 use crate::model::{
-    check_id,
+    check::CheckId,
     fact::Fact,
     finding::Finding,
     intent::Order,
@@ -13,52 +13,16 @@ use crate::model::{
 
 use super::{Preflight, evaluate_fact, print_role, services, workload};
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let survey = preflight.survey;
-    findings.push(evaluate_fact(
-        check_id::KUBE_REACHABLE,
-        "the API server's version",
-        &survey.server_version,
-        |version| Finding::pass(check_id::KUBE_REACHABLE, format!("Kubernetes {version}")),
-    ));
-    findings.push(match &survey.clock_skew_s {
-        Fact::Known(skew) if skew.abs() <= 5 => {
-            Finding::pass(check_id::KUBE_CLOCK_SKEW, format!("{skew} s"))
-        }
-        Fact::Known(skew) => Finding::warn(
-            check_id::KUBE_CLOCK_SKEW,
-            format!("the API server's clock is {skew} s ahead of the local clock"),
-        )
-        .remedy("Synchronize the local clock. baoctl's timeouts do not depend on it"),
-        Fact::Unknown(why) => Finding::warn(
-            check_id::KUBE_CLOCK_SKEW,
-            format!("the clock skew is unknown: {why}"),
-        ),
-    });
-    // Between two runs of a timer, nothing holds the rollout, so the permission would not help.
-    let mut denied = survey
-        .permissions
-        .iter()
-        .filter(|it| it.1.known() == Some(&false));
-    if preflight.intent.is_unattended && denied.any(|it| it.0.why == HOLDS_ROLLOUT) {
+pub(super) fn permissions(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::KubePermissions;
+    if cannot_hold_rollout(preflight) {
         let message = "the StatefulSet uses RollingUpdate, so Kubernetes replaces the pods before \
                        baoctl can check a change, and baoctl may not hold that rollout";
-        findings.push(Finding::fail(check_id::KUBE_PERMISSIONS, message).remedy(
+        return Finding::fail(ID, message).remedy(
             "Set server.updateStrategyType to OnDelete in the values of the OpenBao chart, in a \
              commit of its own. That restarts no server",
-        ));
-        findings.push(Finding::skipped(
-            check_id::KUBE_ADMISSION,
-            "a permission is missing",
-        ));
-    } else {
-        findings.push(permissions(preflight));
-        findings.push(admission(preflight));
+        );
     }
-}
-
-fn permissions(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::KUBE_PERMISSIONS;
     let list = |wanted: &[&Permission]| {
         wanted
             .iter()
@@ -108,9 +72,12 @@ fn permissions(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-fn admission(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
     use crate::model::action::{Action, Hold, ReleaseBy};
-    const ID: &str = check_id::KUBE_ADMISSION;
+    const ID: CheckId = CheckId::KubeAdmission;
+    if cannot_hold_rollout(preflight) {
+        return Finding::skipped(ID, "a permission is missing");
+    }
     // A policy gives the same message for each write.
     let mut trouble: Vec<(Vec<String>, &String)> = Vec::new();
     let mut refuse = |action: &Action, message| match trouble.iter_mut().find(|it| it.1 == message)
@@ -214,4 +181,40 @@ fn ways_through(preflight: &Preflight<'_>) -> String {
         );
     }
     ways.join("\n")
+}
+
+pub(super) fn reachable(preflight: &Preflight<'_>) -> Finding {
+    evaluate_fact(
+        CheckId::KubeReachable,
+        "the API server's version",
+        &preflight.survey.server_version,
+        |version| Finding::pass(CheckId::KubeReachable, format!("Kubernetes {version}")),
+    )
+}
+
+pub(super) fn clock_skew(preflight: &Preflight<'_>) -> Finding {
+    match &preflight.survey.clock_skew_s {
+        Fact::Known(skew) if skew.abs() <= 5 => {
+            Finding::pass(CheckId::KubeClockSkew, format!("{skew} s"))
+        }
+        Fact::Known(skew) => Finding::warn(
+            CheckId::KubeClockSkew,
+            format!("the API server's clock is {skew} s ahead of the local clock"),
+        )
+        .remedy("Synchronize the local clock. baoctl's timeouts do not depend on it"),
+        Fact::Unknown(why) => Finding::warn(
+            CheckId::KubeClockSkew,
+            format!("the clock skew is unknown: {why}"),
+        ),
+    }
+}
+
+/// Between two runs of a timer, nothing holds the rollout, so that permission would not help.
+fn cannot_hold_rollout(preflight: &Preflight<'_>) -> bool {
+    let mut denied = preflight
+        .survey
+        .permissions
+        .iter()
+        .filter(|it| it.1.known() == Some(&false));
+    preflight.intent.is_unattended && denied.any(|it| it.0.why == HOLDS_ROLLOUT)
 }

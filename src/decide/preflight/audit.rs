@@ -3,22 +3,22 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, config::for_gap, is_before_point_of_no_return, print_policy};
+use super::{Preflight, config::for_gap, is_before_point_of_no_return, pending_spec, print_policy};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::may_be_one_way},
         trial::report,
     },
     model::{
-        audit_device::AuditDevice, check_id, command::Command, finding::Finding,
+        audit_device::AuditDevice, check::CheckId, command::Command, finding::Finding,
         version_data::Feature,
     },
 };
 
 /// Checks for audit formats that the target removes. A server without a working audit device cannot
 /// become leader.
-pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::VERSION_REMOVED_AUDIT;
+pub(super) fn removed_format(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::VersionRemovedAudit;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
     let removed = preflight
         .intent
@@ -62,7 +62,7 @@ pub(super) struct Comparison {
 
 /// Only a leader stores its stanzas, so only the leader's configuration shows what is stored.
 pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
-    const ID: &str = check_id::CONFIG_AUDIT;
+    const ID: CheckId = CheckId::ConfigAudit;
     let leader = leadership::followed(&preflight.survey.observed)?;
     let server = preflight
         .survey
@@ -161,8 +161,13 @@ pub(super) fn must_be_tried(
         .collect()
 }
 
-pub(super) fn devices(preflight: &Preflight<'_>, has_trial: bool) -> Finding {
-    const ID: &str = check_id::CONFIG_AUDIT;
+pub(super) fn devices(preflight: &Preflight<'_>) -> Finding {
+    pending_spec::or_refusal(preflight, of_stanzas(preflight))
+}
+
+fn of_stanzas(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::ConfigAudit;
+    let has_trial = preflight.has_trial();
     let Some(comparison) = compare(preflight) else {
         return Finding::skipped(ID, "there is no leader whose configuration is known");
     };

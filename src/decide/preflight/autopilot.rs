@@ -8,19 +8,13 @@ use crate::{
         waiting::timeouts,
     },
     model::{
-        check_id, command::Command, dead_servers::Cleanup, fact::Fact, finding::Finding,
+        check::CheckId, command::Command, dead_servers::Cleanup, fact::Fact, finding::Finding,
         names::PodName,
     },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    findings.push(health(preflight));
-    findings.push(dead_servers(preflight));
-    findings.push(non_voter_list(preflight));
-}
-
-fn dead_servers(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::RAFT_DEAD_SERVERS;
+pub(super) fn dead_servers(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftDeadServers;
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     let Some(list) = observed
         .membership
@@ -76,11 +70,8 @@ fn dead_servers(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-fn health(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::RAFT_AUTOPILOT;
-    if let Some(finding) = without_login(preflight, ID) {
-        return finding;
-    }
+pub(super) fn health(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftAutopilot;
     match &preflight.survey.autopilot {
         Fact::Known(Some(autopilot)) if autopilot.healthy => Finding::pass(
             ID,
@@ -116,11 +107,8 @@ fn health(preflight: &Preflight<'_>) -> Finding {
 /// member. A listed voter is about to lose its vote. A former member's ID stays on the list even
 /// after its volume is wiped, so the next server with that ID joins but is never promoted
 /// (`docs/facts/openbao.md` O24).
-fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::RAFT_NON_VOTER_LIST;
-    if let Some(finding) = without_login(preflight, ID) {
-        return finding;
-    }
+pub(super) fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftNonVoterList;
     let survey = preflight.survey;
     let (members, autopilot) = match (&survey.observed.membership, &survey.autopilot) {
         (Fact::Known(members), Fact::Known(Some(autopilot))) => (members, autopilot),
@@ -141,7 +129,7 @@ fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     let listed = &autopilot.non_voters;
     let losing: Vec<&str> = members
         .voters()
-        .map(|peer| peer.id.as_str())
+        .map(|peer| peer.id)
         .filter(|id| listed.iter().any(|listed| listed == id))
         .collect();
     if !losing.is_empty() {

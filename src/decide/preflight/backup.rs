@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
-use super::{Preflight, evaluate_fact, if_applicable, is_before_point_of_no_return};
+use super::{Preflight, evaluate_fact, is_before_point_of_no_return};
 use crate::{
     decide::{facts::leadership, safety::irreversible},
     model::{
-        check_id,
+        check::CheckId,
         cluster::{Backup, Cluster},
         fact::Fact,
         finding::{Finding, Verdict},
@@ -22,27 +22,11 @@ const OLD_HOURS: i64 = 25;
 /// The free space in MiB below which to warn if the snapshot's size is unknown.
 const SMALL_MIB: u64 = 256;
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let space = space(preflight);
-    findings.push(in_progress(preflight));
-    findings.push(
-        match (&preflight.survey.snapshot_file, &preflight.run.snapshot) {
-            (Some(fault), _) if !space.verdict.stops() => fault.clone(),
-            (_, Some(taken)) => further_snapshot(preflight, taken),
-            (_, None) => snapshot(preflight),
-        },
-    );
-    findings.push(if_applicable(preflight, check_id::BACKUP_RECENT, || {
-        recent(preflight)
-    }));
-    findings.push(space);
-}
-
 /// Warns about running operator Jobs, because a snapshot download blocks every step-down until it
 /// finishes (`docs/facts/openbao.md` O10). The run waits for the operator's backups, but cannot
 /// detect other downloads.
-fn in_progress(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::RAFT_SNAPSHOT_IN_PROGRESS;
+pub(super) fn in_progress(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftSnapshotInProgress;
     let jobs = &preflight.survey.observed.active_jobs;
     evaluate_fact(ID, "the cluster's Jobs", jobs, |jobs| {
         if jobs.is_empty() {
@@ -59,7 +43,7 @@ fn in_progress(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-const SNAPSHOT: &str = check_id::BACKUP_SNAPSHOT;
+const SNAPSHOT: CheckId = CheckId::BackupSnapshot;
 
 /// The check for a run that already has a snapshot.
 fn further_snapshot(preflight: &Preflight<'_>, taken: &SnapshotRecord) -> Finding {
@@ -102,8 +86,16 @@ fn further_snapshot(preflight: &Preflight<'_>, taken: &SnapshotRecord) -> Findin
     }
 }
 
-fn snapshot(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = SNAPSHOT;
+pub(super) fn snapshot(preflight: &Preflight<'_>) -> Finding {
+    match (&preflight.survey.snapshot_file, &preflight.run.snapshot) {
+        (Some(fault), _) if !space(preflight).verdict.stops() => fault.clone(),
+        (_, Some(taken)) => further_snapshot(preflight, taken),
+        (_, None) => first_snapshot(preflight),
+    }
+}
+
+fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = SNAPSHOT;
     let is_cure = !preflight.run.cures.is_empty();
     let observed = &preflight.survey.observed;
     let is_unknown =
@@ -121,8 +113,7 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
                 spec.pre_upgrade_snapshot
                     || (spec.blue_green && spec.blue_green_spec.pre_upgrade_snapshot)
             });
-    let waived = preflight.intent.waives(&Waiver::AllowNoSnapshot)
-        || preflight.run.waivers.contains(&Waiver::AllowNoSnapshot);
+    let waived = preflight.waives(&Waiver::AllowNoSnapshot);
     // A run that started with `--snapshot` still needs its snapshot when it is resumed. The user
     // must pass the flag again, because baoctl does not write a local file to a path that it read
     // from the cluster.
@@ -184,8 +175,8 @@ fn snapshot(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn recent(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::BACKUP_RECENT;
+pub(super) fn recent(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BackupRecent;
     let taken = preflight.run.snapshot.is_some() || preflight.intent.snapshot.is_some();
     let cluster = &preflight.survey.observed.cluster;
     evaluate_fact(ID, "the cluster resource", cluster, |cluster| {
@@ -201,7 +192,7 @@ fn recent(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::BACKUP_RECENT;
+    const ID: CheckId = CheckId::BackupRecent;
     const REMEDY: &str = "Pass --snapshot FILE to take a snapshot before the first change";
     let Some(schedule) = &cluster.spec.backup_schedule else {
         return Finding::skipped(ID, "the operator takes no backups of this cluster");
@@ -228,8 +219,8 @@ fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 
 /// Checks the free disk space against the size of the operator's last backup, or else of the last
 /// snapshot. A full disk is also detected during the download, before anything is disrupted.
-fn space(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::BACKUP_SPACE;
+pub(super) fn space(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BackupSpace;
     const REMEDY: &str = "Delete old snapshots, enlarge their volume, or pass --snapshot a path \
                           on a disk with more free space";
     let cluster = preflight.survey.observed.cluster.known();

@@ -1,46 +1,14 @@
 //! The additional checks of a blue/green run.
 
 use crate::model::{
-    blue_green_run::BlueGreenRun, check_id, command::Command, fact::Fact, finding::Finding,
+    blue_green_run::BlueGreenRun, check::CheckId, command::Command, fact::Fact, finding::Finding,
     names::PodName, revision::Revision,
 };
 
 use super::{Preflight, evaluate_fact, quota};
 
-/// The ID and a one-line description of each blue/green check.
-pub const CHECKS: &[(&str, &str)] = &[
-    (
-        check_id::COLOURS_BLUE,
-        "the voters belong to the blue or green StatefulSet of this run",
-    ),
-    (
-        check_id::COLOURS_VOLUMES,
-        "no green volumes are left over from an earlier attempt",
-    ),
-    (
-        check_id::COLOURS_ROOM,
-        "the namespace's quotas allow the green pods",
-    ),
-    (
-        check_id::COLOURS_CERTIFICATE,
-        "the server certificate covers the names of the green pods",
-    ),
-    (check_id::COLOURS_HOOK, "the pre-promotion hook can run"),
-];
-
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let Some(run) = &preflight.run.blue_green else {
-        return;
-    };
-    findings.push(blue(preflight, run));
-    findings.push(volumes(preflight, run));
-    findings.push(quota::check(preflight));
-    findings.push(certificate(preflight));
-    findings.push(hook(preflight, run));
-}
-
-fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
-    const ID: &str = check_id::COLOURS_BLUE;
+pub(super) fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
+    const ID: CheckId = CheckId::ColoursBlue;
     let observed = &preflight.survey.observed;
     let name = observed
         .cluster
@@ -77,8 +45,8 @@ fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     })
 }
 
-fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
-    const ID: &str = check_id::COLOURS_HOOK;
+pub(super) fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
+    const ID: CheckId = CheckId::ColoursHook;
     let observed = &preflight.survey.observed;
     if preflight.run.abandoned.is_some() {
         return Finding::skipped(ID, "the hook does not run during an abort or rollback");
@@ -119,8 +87,8 @@ fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
 }
 
 /// Green's pods use the same certificate as blue's, so it must cover their names.
-fn certificate(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::COLOURS_CERTIFICATE;
+pub(super) fn certificate(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::ColoursCertificate;
     if preflight.run.abandoned.is_some() {
         return Finding::skipped(ID, "an abort or rollback creates no green pods");
     }
@@ -150,8 +118,8 @@ fn certificate(preflight: &Preflight<'_>) -> Finding {
     )
 }
 
-fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
-    const ID: &str = check_id::COLOURS_VOLUMES;
+pub(super) fn volumes(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
+    const ID: CheckId = CheckId::ColoursVolumes;
     let observed = &preflight.survey.observed;
     let volumes = match &observed.colour_parts {
         Fact::Known(Some(parts)) => &parts.green_volumes[..],

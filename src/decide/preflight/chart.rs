@@ -3,7 +3,7 @@
 use crate::model::{
     chart::TemplateOwner,
     chart_hold::{ALL_PODS, ChartHold},
-    check_id,
+    check::CheckId,
     cluster::Cluster,
     command::Command,
     finding::Finding,
@@ -16,46 +16,10 @@ use crate::model::{
 use super::{Preflight, doubt, evaluate_fact, read_only};
 use crate::decide::{assessment::take_over_rollout, steps::chart_partition};
 
-/// The ID and a one-line description of each Helm chart check.
-pub const CHECKS: &[(&str, &str)] = &[
-    (
-        check_id::CHART_STRATEGY,
-        "Kubernetes replaces no pod before baoctl releases it",
-    ),
-    (
-        check_id::CHART_OWNER,
-        "the tool that manages the pod template is known",
-    ),
-    (
-        check_id::CHART_BEHIND,
-        "says what the upgrade restarts, and whether a pod already has the new template",
-    ),
-];
-
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    if !preflight.run.kind().is_on_chart() {
-        return;
-    }
-    let observed = &preflight.survey.observed;
-    let of_set = |id, question: &dyn Fn(&Preflight<'_>, &Workload) -> Finding| {
-        evaluate_fact(id, "the StatefulSet", &observed.voters, |set| {
-            question(preflight, set)
-        })
-    };
-    findings.push(of_set(check_id::CHART_STRATEGY, &|preflight, set| {
-        strategy(preflight, set)
-    }));
-    findings.push(owner(
-        preflight,
-        observed.cluster.known().and_then(Cluster::template_owner),
-    ));
-    findings.push(of_set(check_id::CHART_BEHIND, &behind));
-}
-
 /// With `RollingUpdate`, Kubernetes replaces each pod as soon as the previous one is Ready, so the
 /// rollout must be held before the template changes.
-fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
-    const ID: &str = check_id::CHART_STRATEGY;
+pub(super) fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
+    const ID: CheckId = CheckId::ChartStrategy;
     let run = preflight.run;
     let cluster = &preflight.intent.cluster;
     let hold = &preflight
@@ -137,7 +101,7 @@ fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
 /// The finding of a proposed template that Kubernetes would roll out at once.
 fn unheld(preflight: &Preflight<'_>, has_new_template: bool) -> Finding {
     let warning = Finding::warn(
-        check_id::CHART_STRATEGY,
+        CheckId::ChartStrategy,
         "the StatefulSet uses RollingUpdate, and the rollout is not held",
     )
     .run(
@@ -151,15 +115,21 @@ fn unheld(preflight: &Preflight<'_>, has_new_template: bool) -> Finding {
     if !has_new_template
         || preflight.intent.is_asked
         || may_set_image
-        || read_only::applies(preflight, &preflight.intent.subject)
+        || read_only::applies(preflight)
     {
         return warning;
     }
     doubt::raise(preflight, warning)
 }
 
-fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
-    const ID: &str = check_id::CHART_OWNER;
+pub(super) fn owner(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::ChartOwner;
+    let owner = preflight
+        .survey
+        .observed
+        .cluster
+        .known()
+        .and_then(Cluster::template_owner);
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return not_overruled(preflight, owner);
     }
@@ -177,7 +147,7 @@ fn owner(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
 /// the image during the run never reaches this check, because baoctl refuses `--set-image` for it
 /// before preflight.
 fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Finding {
-    const ID: &str = check_id::CHART_OWNER;
+    const ID: CheckId = CheckId::ChartOwner;
     let Some(owner) = owner else {
         return Finding::pass(ID, "no other tool manages the pod template");
     };
@@ -196,8 +166,8 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
 /// Counts the outdated pods, and warns if some pods already run the new template before the run
 /// starts. That happens if a pod was deleted after the template changed. Such a pod may even be the
 /// leader (`docs/facts/chart.md` H2).
-fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
-    const ID: &str = check_id::CHART_BEHIND;
+pub(super) fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
+    const ID: CheckId = CheckId::ChartBehind;
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return Finding::pass(
             ID,

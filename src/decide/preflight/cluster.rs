@@ -1,14 +1,14 @@
 //! Checks of the cluster resource.
 
-use super::{Preflight, doubt, evaluate_fact, of_cluster};
+use super::{Preflight, doubt, evaluate_fact};
 use crate::{
-    decide::run_choice::declared,
     decide::{
         diagnosis::another_target,
         operator::{at_rest::asks_for_target, pinned_target},
+        run_choice::declared,
     },
     model::{
-        check_id, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
+        check::CheckId, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
         next_step::NextStep, node::NodeView,
     },
 };
@@ -27,98 +27,8 @@ fn take_over(preflight: &Preflight<'_>, cluster: &Cluster) -> [NextStep; 2] {
     ]
 }
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let mut ask = |id: &str, question: fn(&Preflight<'_>, &Cluster) -> Finding| {
-        findings.push(of_cluster(preflight, id, question));
-    };
-    ask(check_id::CLUSTER_EXISTS, |_, cluster| {
-        if cluster.deleting {
-            Finding::fail(check_id::CLUSTER_EXISTS, "the cluster is being deleted")
-        } else {
-            Finding::pass(check_id::CLUSTER_EXISTS, cluster.reference.to_string())
-        }
-    });
-    ask(check_id::CLUSTER_INITIALIZED, |preflight, cluster| {
-        let mut nodes = preflight.survey.observed.nodes.values();
-        let is_initialized = |node: &NodeView| {
-            let health = node.health.known();
-            health.is_some_and(|health| health.initialized)
-        };
-        if cluster.status.initialized {
-            Finding::pass(check_id::CLUSTER_INITIALIZED, "status.initialized")
-        } else if preflight.resuming && nodes.any(is_initialized) {
-            // Only warn: the status was cleared during the run, and a paused operator does not
-            // rewrite it.
-            Finding::warn(
-                check_id::CLUSTER_INITIALIZED,
-                "status.initialized is not true, but the servers report that they are initialized",
-            )
-        } else {
-            Finding::fail(
-                check_id::CLUSTER_INITIALIZED,
-                "status.initialized is not true",
-            )
-            .remedy("Wait for the operator to initialize the cluster")
-        }
-    });
-    ask(check_id::CLUSTER_PROFILE_SET, |_, cluster| {
-        match &cluster.spec.profile {
-            Some(profile) => Finding::pass(check_id::CLUSTER_PROFILE_SET, profile),
-            None => Finding::fail(
-                check_id::CLUSTER_PROFILE_SET,
-                "spec.profile is empty, so the operator does not reconcile the cluster",
-            )
-            .remedy("Set spec.profile to Hardened or Development"),
-        }
-    });
-    ask(check_id::CLUSTER_STRATEGY, strategy);
-    ask(check_id::CLUSTER_OPERATION_LOCK, operation_lock);
-    ask(check_id::CLUSTER_UNFINISHED_UPGRADE, unfinished);
-    ask(check_id::CLUSTER_BREAK_GLASS, |preflight, cluster| {
-        if cluster.status.break_glass && preflight.run.took_over {
-            Finding::warn(
-                check_id::CLUSTER_BREAK_GLASS,
-                "the operator is in break-glass mode, and stays in it after this run",
-            )
-            .remedy("After the run has finished, set spec.breakGlassAck")
-        } else if cluster.status.break_glass {
-            Finding::fail(
-                check_id::CLUSTER_BREAK_GLASS,
-                "the operator is in break-glass mode and requires manual recovery",
-            )
-            .remedy("Follow status.breakGlass.steps, then set spec.breakGlassAck")
-        } else {
-            Finding::pass(check_id::CLUSTER_BREAK_GLASS, "not active")
-        }
-    });
-    ask(check_id::CLUSTER_PAUSED_BY, paused_by);
-    ask(
-        check_id::CLUSTER_NOT_PAUSED_BY_OTHER,
-        |preflight, cluster| {
-            let told = cluster.pause_requested.is_some();
-            if cluster.spec.paused == Some(true) && !preflight.resuming && !told {
-                Finding::warn(
-                    check_id::CLUSTER_NOT_PAUSED_BY_OTHER,
-                    "spec.paused is already true, and stays true after the run",
-                )
-            } else {
-                Finding::pass(
-                    check_id::CLUSTER_NOT_PAUSED_BY_OTHER,
-                    "not paused outside baoctl",
-                )
-            }
-        },
-    );
-    findings.push(of_cluster(
-        preflight,
-        check_id::CLUSTER_GITOPS_OWNER,
-        |preflight, cluster| gitops_owner(preflight, cluster),
-    ));
-    findings.push(lease(preflight));
-}
-
-fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_GITOPS_OWNER;
+pub(super) fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterGitopsOwner;
     let owners = cluster.gitops_owners().join(", ");
     let run = preflight.run;
     if owners.is_empty() {
@@ -162,8 +72,8 @@ fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     doubt::raise(preflight, warning)
 }
 
-fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_PAUSED_BY;
+pub(super) fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterPausedBy;
     match &cluster.pause_requested {
         None => Finding::pass(ID, "no pause was requested"),
         Some(request) if request.is_for(&preflight.intent.user, preflight.intent.end_pause) => {
@@ -181,8 +91,8 @@ fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
 }
 
-fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_STRATEGY;
+pub(super) fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterStrategy;
     let coloured = preflight.run.kind().changes_membership();
     let restarts = preflight.run.is_restart();
     if cluster.spec.blue_green && !coloured && !restarts {
@@ -213,8 +123,8 @@ fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
 }
 
-fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_OPERATION_LOCK;
+pub(super) fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterOperationLock;
     match &cluster.status.operation_lock {
         None => Finding::pass(ID, "free"),
         Some(lock) if lock.holder == preflight.run.holder() || lock.is_baoctl() => {
@@ -252,8 +162,8 @@ fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
 }
 
-fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_UNFINISHED_UPGRADE;
+pub(super) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterUnfinishedUpgrade;
     if let Fact::Unknown(why) = &cluster.run {
         return Finding::unknown(ID, format!("the run record cannot be read: {why}"));
     }
@@ -313,19 +223,95 @@ fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
 }
 
-fn lease(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn lease(preflight: &Preflight<'_>) -> Finding {
     evaluate_fact(
-        check_id::CLUSTER_LEASE,
+        CheckId::ClusterLease,
         "the Lease",
         &preflight.survey.lease_holder,
         |holder| match holder {
-            None => Finding::pass(check_id::CLUSTER_LEASE, "free"),
+            None => Finding::pass(CheckId::ClusterLease, "free"),
             // Only warn: when the run starts, it watches the Lease to find out whether the holder
             // is alive.
             Some(holder) => Finding::warn(
-                check_id::CLUSTER_LEASE,
+                CheckId::ClusterLease,
                 format!("the Lease was last held by {holder}"),
             ),
         },
     )
+}
+
+pub(super) fn exists(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    if cluster.deleting {
+        Finding::fail(CheckId::ClusterExists, "the cluster is being deleted")
+    } else {
+        Finding::pass(CheckId::ClusterExists, cluster.reference.to_string())
+    }
+}
+
+pub(super) fn initialized(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    let mut nodes = preflight.survey.observed.nodes.values();
+    let is_initialized = |node: &NodeView| {
+        let health = node.health.known();
+        health.is_some_and(|health| health.initialized)
+    };
+    if cluster.status.initialized {
+        Finding::pass(CheckId::ClusterInitialized, "status.initialized")
+    } else if preflight.resuming && nodes.any(is_initialized) {
+        // Only warn: the status was cleared during the run, and a paused operator does not
+        // rewrite it.
+        Finding::warn(
+            CheckId::ClusterInitialized,
+            "status.initialized is not true, but the servers report that they are initialized",
+        )
+    } else {
+        Finding::fail(
+            CheckId::ClusterInitialized,
+            "status.initialized is not true",
+        )
+        .remedy("Wait for the operator to initialize the cluster")
+    }
+}
+
+pub(super) fn profile_set(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    match &cluster.spec.profile {
+        Some(profile) => Finding::pass(CheckId::ClusterProfileSet, profile),
+        None => Finding::fail(
+            CheckId::ClusterProfileSet,
+            "spec.profile is empty, so the operator does not reconcile the cluster",
+        )
+        .remedy("Set spec.profile to Hardened or Development"),
+    }
+}
+
+pub(super) fn break_glass(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    if cluster.status.break_glass && preflight.run.took_over {
+        Finding::warn(
+            CheckId::ClusterBreakGlass,
+            "the operator is in break-glass mode, and stays in it after this run",
+        )
+        .remedy("After the run has finished, set spec.breakGlassAck")
+    } else if cluster.status.break_glass {
+        Finding::fail(
+            CheckId::ClusterBreakGlass,
+            "the operator is in break-glass mode and requires manual recovery",
+        )
+        .remedy("Follow status.breakGlass.steps, then set spec.breakGlassAck")
+    } else {
+        Finding::pass(CheckId::ClusterBreakGlass, "not active")
+    }
+}
+
+pub(super) fn not_paused_by_other(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    let told = cluster.pause_requested.is_some();
+    if cluster.spec.paused == Some(true) && !preflight.resuming && !told {
+        Finding::warn(
+            CheckId::ClusterNotPausedByOther,
+            "spec.paused is already true, and stays true after the run",
+        )
+    } else {
+        Finding::pass(
+            CheckId::ClusterNotPausedByOther,
+            "not paused outside baoctl",
+        )
+    }
 }

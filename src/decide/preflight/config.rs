@@ -9,7 +9,7 @@ use crate::{
         safety::gates,
     },
     model::{
-        check_id,
+        check::CheckId,
         fact::Fact,
         finding::{Finding, Verdict},
         observation::Observation,
@@ -42,7 +42,7 @@ pub(in crate::decide) fn to_be_replaced<'a>(
 /// are none, or if their configuration could not be read.
 pub(super) fn evaluate_pending(
     preflight: &Preflight<'_>,
-    id: &str,
+    id: CheckId,
     check: impl FnOnce(&[&Server]) -> Finding,
 ) -> Finding {
     match &preflight.survey.evidence.configuration {
@@ -69,7 +69,7 @@ pub(super) fn evaluate_pending(
 ///
 /// Without downtime, a wrong setting affects only one standby, because the run halts at the first
 /// new pod.
-fn cannot_verify(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
+fn cannot_verify(preflight: &Preflight<'_>, id: CheckId, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
     let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
     if is_tolerated && !downtime::is_unavoidable(preflight.run) {
@@ -82,7 +82,7 @@ fn cannot_verify(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> 
     ))
 }
 
-pub(super) fn unverified(preflight: &Preflight<'_>, id: &str, what: &str, gap: &Gap) -> Finding {
+pub(super) fn unverified(preflight: &Preflight<'_>, id: CheckId, what: &str, gap: &Gap) -> Finding {
     for_gap(preflight, gap, cannot_verify(preflight, id, what, gap))
 }
 
@@ -92,8 +92,8 @@ pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> F
     if syntax_error(preflight).is_some() {
         return match (gap, usual.verdict) {
             (Gap::Unreadable(_), Verdict::Unknown) => Finding {
-                blocked_by: Some(check_id::CONFIG_CHANGES.to_owned()),
-                ..Finding::unknown(&usual.id, usual.message)
+                blocked_by: Some(CheckId::ConfigChanges),
+                ..Finding::unknown(usual.id, usual.message)
             },
             _ => usual,
         };
@@ -107,12 +107,10 @@ pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> F
             .any(|it| it.next.has_denied_source)
     {
         // The read-only Role gets no Secret, and the upgrade repeats the check.
-        return if preflight.intent.subject.has_manifests()
-            || read_only::applies(preflight, &preflight.intent.subject)
-        {
-            Finding::warn(&usual.id, usual.message)
+        return if preflight.intent.subject.has_manifests() || read_only::applies(preflight) {
+            Finding::warn(usual.id, usual.message)
         } else {
-            Finding::unknown(&usual.id, usual.message)
+            Finding::unknown(usual.id, usual.message)
                 .steps([super::print_role(preflight)])
                 .steps(usual.next_steps)
         };
@@ -148,7 +146,7 @@ pub(super) fn syntax_error<'a>(preflight: &Preflight<'a>) -> Option<&'a String> 
     // Users of earlier releases waive a file that only baoctl cannot parse with this ID.
     let is_waived = preflight
         .intent
-        .waives(&Waiver::IgnoreCheck(check_id::WORKLOAD_STORAGE.to_owned()));
+        .waives(&Waiver::IgnoreCheck(CheckId::WorkloadStorage));
     if is_waived || preflight.run.abandoned.is_some() && !downtime::is_unavoidable(preflight.run) {
         return None;
     }
@@ -162,7 +160,7 @@ pub(super) fn syntax_error<'a>(preflight: &Preflight<'a>) -> Option<&'a String> 
 /// Warns about each setting that differs in the new pods. Other checks refuse the dangerous
 /// changes.
 pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::CONFIG_CHANGES;
+    const ID: CheckId = CheckId::ConfigChanges;
     evaluate_pending(preflight, ID, |servers| {
         if let Some(error) = syntax_error(preflight) {
             return Finding::fail(ID, format!("a recreated pod would not start: {error}"))

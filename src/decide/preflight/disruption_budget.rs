@@ -4,12 +4,12 @@ use super::Preflight;
 use crate::{
     decide::facts::downtime,
     model::{
-        budget::DisruptionBudget, check_id, command::Command, fact::Fact, finding::Finding,
+        budget::DisruptionBudget, check::CheckId, command::Command, fact::Fact, finding::Finding,
         intent::Order, next_step::NextStep, remark,
     },
 };
 
-const ID: &str = check_id::WORKLOAD_DISRUPTION_BUDGET;
+const ID: CheckId = CheckId::WorkloadDisruptionBudget;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     match &preflight.survey.observed.disruptions_allowed {

@@ -69,8 +69,8 @@ mod tests {
 
     #[test]
     fn a_person_is_asked_only_if_nothing_but_doubts_stops_the_command() {
-        let doubt = Finding::warn("operator.spec", "").into_doubt();
-        let mut findings = [doubt.clone(), Finding::fail("raft.in-sync", "")];
+        let doubt = Finding::warn("operator.spec".into(), "").into_doubt();
+        let mut findings = [doubt.clone(), Finding::fail("raft.in-sync".into(), "")];
         assert_eq!(take_for_prompt(&mut findings), []);
         assert_eq!(findings[0], doubt);
         assert_eq!(take_for_prompt(&mut findings[..1]), [doubt]);

@@ -4,7 +4,7 @@ use crate::{
     decide::facts::pending::{print_role, restart_anyway},
     model::{
         chart::CHART_LABEL,
-        check_id::CONFIG_CHANGES as ID,
+        check::CheckId,
         command::Command,
         finding::{Finding, Verdict},
         names::ClusterRef,
@@ -15,6 +15,8 @@ use crate::{
         waiver::Waiver,
     },
 };
+
+const ID: CheckId = CheckId::ConfigChanges;
 
 /// The warning for a ConfigMap and a pod template from different versions of the chart.
 pub(crate) fn partial_release(servers: &[Server]) -> Option<Finding> {

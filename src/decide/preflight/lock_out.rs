@@ -2,9 +2,11 @@
 
 use super::{Preflight, doubt};
 use crate::model::{
-    check_id::CONFIG_CHANGES as ID, endpoint::Caller, finding::Finding, server_config::Server,
-    setting::Demand, version::Version,
+    check::CheckId, endpoint::Caller, finding::Finding, server_config::Server, setting::Demand,
+    version::Version,
 };
+
+const ID: CheckId = CheckId::ConfigChanges;
 
 /// The run would halt at the first new pod, and the same command could not even apply the revert.
 pub(super) fn check(preflight: &Preflight<'_>) -> Option<Finding> {

@@ -1,7 +1,7 @@
 //! Which findings ask only for a flag.
 
 use crate::model::{
-    check_id,
+    check::CheckId,
     finding::{Finding, reported},
 };
 
@@ -37,9 +37,9 @@ pub(crate) fn against_next_change(findings: &[Finding], has_raft: bool) -> Vec<F
         it.verdict.stops()
             && !needs_consent(it)
             // A drain is temporary, and only some changes need a snapshot.
-            && it.id != check_id::WORKLOAD_NODE_DRAIN
+            && it.id != CheckId::WorkloadNodeDrain
             && !it.missing_flags.iter().any(|it| it.starts_with("--snapshot"))
-            && (has_raft || it.id != check_id::WORKLOAD_STORAGE)
+            && (has_raft || it.id != CheckId::WorkloadStorage)
     };
     reported(findings)
         .into_iter()

@@ -6,14 +6,15 @@ mod audit;
 mod autopilot;
 mod backup;
 mod blocked;
-pub mod blue_green;
-mod catalog;
-pub mod chart;
+mod blue_green;
+mod chart;
 mod cluster;
 pub(super) mod config;
 mod cure;
 mod disruption_budget;
 pub(crate) mod doubt;
+mod evaluate;
+mod excuse;
 pub(crate) mod idle;
 mod intent;
 mod lock_out;
@@ -56,11 +57,10 @@ pub(crate) use self::{
     proposal::{ProposedSet, without_restart},
     without_raft::{restart_offer, withdrawn_offer},
 };
-pub use catalog::CHECKS;
 
 use std::time::Duration;
 
-use self::{problems::Problems, scaling::Scaling};
+use self::{evaluate::evaluate, problems::Problems, scaling::Scaling};
 use super::{
     assessment::{Context, assess},
     facts::{self, pending::changed_key},
@@ -71,7 +71,7 @@ use crate::model::{
     assessment::Assessment,
     audit_device::AuditDevice,
     chart_hold::ChartHold,
-    check_id,
+    check::CheckId,
     cluster::{Cluster, ImageFailurePolicy},
     command::Command,
     dead_servers::Cleanup,
@@ -113,6 +113,15 @@ impl Preflight<'_> {
     /// Whether a running server has an earlier seal key than its replacement would.
     fn has_changed_key(&self) -> bool {
         changed_key(&self.survey.evidence.pending, &self.survey.observed).is_some()
+    }
+
+    /// Whether this command or an earlier one of the run has the waiver.
+    fn waives(&self, waiver: &Waiver) -> bool {
+        self.intent.waives(waiver) || self.run.waivers.contains(waiver)
+    }
+
+    fn has_trial(&self) -> bool {
+        trial::assignment(self, Proof::None).is_ok()
     }
 
     /// Whether a cure returns its pods to an earlier template.
@@ -176,99 +185,6 @@ fn without_disproved_settings(survey: &Survey) -> Survey {
     corrected
 }
 
-fn evaluate(preflight: &Preflight<'_>) -> Vec<Finding> {
-    let evidence = &preflight.survey.evidence;
-    let assessment = preflight.assessment;
-    let problems = Problems::new(preflight);
-    let trial = trial::assignment(preflight, Proof::None);
-    let or_refusal = |it| pending_spec::or_refusal(preflight, it);
-    let mut findings = Vec::new();
-    access::check(preflight, &mut findings);
-    token::check(preflight, &mut findings);
-    cluster::check(preflight, &mut findings);
-    ownership_marks::check(preflight, &mut findings);
-    operator::check(
-        preflight,
-        preflight.survey.image_failure_policy,
-        &mut findings,
-    );
-    findings.push(pending_spec::check(preflight));
-    version::check(preflight, &mut findings);
-    workload::check(preflight, &problems, &mut findings);
-    findings.push(replacement::check(preflight));
-    findings.push(storage::check(preflight));
-    findings.push(config::differences(preflight));
-    findings.push(or_refusal(seal::unchanged(preflight)));
-    findings.push(plugin_stanzas::check(preflight));
-    findings.push(or_refusal(audit::devices(preflight, trial.is_ok())));
-    findings.push(replacement::untested(preflight));
-    services::check(preflight, &mut findings);
-    blue_green::check(preflight, &mut findings);
-    nodes::check(preflight, &problems, evidence, &mut findings);
-    nodes::advise_connection(preflight, evidence, &mut findings);
-    findings.push(seal::service(
-        preflight,
-        preflight.survey.seal_log.as_ref(),
-        trial.is_ok(),
-    ));
-    findings.push(seal::namespaces(preflight, &evidence.namespaces));
-    findings.push(reviewer_token::check(preflight));
-    raft::check(preflight, &problems, &mut findings);
-    findings.push(node_id::check(preflight));
-    autopilot::check(preflight, &mut findings);
-    backup::check(preflight, &mut findings);
-    findings.push(trial::pending(&trial));
-    chart::check(preflight, &mut findings);
-    problems.enforce(preflight, &mut findings);
-    without_raft::adapt(preflight, assessment, &mut findings);
-    blocked::link(preflight, &problems, &mut findings);
-    let (pending, scaling) = (
-        &evidence.pending,
-        Scaling::of(preflight, evidence, assessment),
-    );
-    let conclude = |finding| {
-        let finding = occasion::conclude(preflight, pending, waived_or_awaited(preflight, finding));
-        match scaling.as_ref().and_then(|it| it.exemption(&finding.id)) {
-            Some(why) if finding.verdict.stops() => Finding::skipped(&finding.id, why),
-            _ if !preflight.run.cures.is_empty() => {
-                cure::conclude(preflight, &preflight.intent.subject, finding)
-            }
-            _ => finding,
-        }
-    };
-    let mut findings: Vec<Finding> = findings.into_iter().map(conclude).collect();
-    let last = proposal::check(preflight, pending, scaling.as_ref(), &findings);
-    finding::update(&mut findings, last);
-    if read_only::applies(preflight, &preflight.intent.subject) {
-        let has_trial = trial.is_ok() && preflight.restart() == Restart::ByRun;
-        read_only::adapt(preflight, has_trial, &mut findings);
-    }
-    findings
-}
-
-/// A finding does not stop the run if the run waits for its cause to clear, or if the user waives it.
-fn waived_or_awaited(preflight: &Preflight<'_>, mut finding: Finding) -> Finding {
-    // If only the new version can lead, the run itself brings the leader back.
-    let ends_outage = preflight.run.kind().replaces_pods()
-        && irreversible::needs_new_leader(preflight.run, &preflight.survey.observed);
-    let mut waivers = preflight
-        .run
-        .waivers
-        .iter()
-        .chain(&preflight.intent.waivers);
-    if (preflight.resuming || preflight.intent.take_over || ends_outage) && is_waited_for(&finding)
-    {
-        finding.verdict = Verdict::Warn;
-        finding.message.push_str(remark::RUN_WAITS);
-    } else if finding.verdict.stops()
-        && waivers.any(|it| *it == Waiver::IgnoreCheck(finding.id.clone()))
-        && !version::is_not_waived_by_id(preflight, &preflight.intent.versions, &finding)
-    {
-        finding.verdict = Verdict::Ignored;
-    }
-    finding
-}
-
 /// Whether the upgrade is irreversible and has not passed its point of no return. This checks the
 /// current leader's version as well as the run record, because the record does not show which
 /// versions led during an upgrade that the operator started.
@@ -284,38 +200,9 @@ pub fn only_unknown(findings: &[Finding]) -> bool {
     stopping().next().is_some() && stopping().all(|finding| finding.verdict == Verdict::Unknown)
 }
 
-/// Whether this finding is only a warning when an unfinished upgrade is continued, because the run
-/// waits for the condition to clear before each step anyway. In the middle of an upgrade, it is
-/// normal for a server to be down or sealed, or for the leader to be missing. Refusing to continue
-/// would leave the cluster in that state.
-fn is_waited_for(finding: &Finding) -> bool {
-    let waits = |ids: &[&str]| ids.contains(&finding.id.as_str());
-    match finding.verdict {
-        Verdict::Unknown => {
-            waits(check_id::OF_SERVERS)
-                || waits(check_id::OF_RAFT)
-                || waits(check_id::OF_TOKEN)
-                || waits(&[
-                    check_id::COLOURS_CERTIFICATE,
-                    check_id::WORKLOAD_REPLACEMENT,
-                ])
-        }
-        Verdict::Fail => waits(&[
-            check_id::AUTH_LOGIN,
-            check_id::RAFT_ONE_LEADER,
-            check_id::RAFT_IN_SYNC,
-            check_id::RAFT_VOTERS_ARE_PODS,
-            check_id::BAO_UNSEALED,
-            check_id::BAO_SEAL_SERVICE,
-            check_id::WORKLOAD_REPLACEMENT,
-        ]),
-        Verdict::Pass | Verdict::Warn | Verdict::Ignored | Verdict::Skipped => false,
-    }
-}
-
 /// The finding of a check that needs a login, if the run has no token, or if baoctl must first create
 /// the login's ServiceAccount.
-fn without_login(preflight: &Preflight<'_>, id: &str) -> Option<Finding> {
+fn without_login(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding> {
     if let Some(finding) = no_token::finding(preflight, id) {
         return Some(finding);
     }
@@ -371,36 +258,9 @@ fn print_policy() -> NextStep {
     )
 }
 
-/// Evaluates a check, unless it does not apply to the run's platform.
-fn if_applicable(
-    preflight: &Preflight<'_>,
-    id: &str,
-    evaluate: impl FnOnce() -> Finding,
-) -> Finding {
-    if catalog::applies(id, preflight.run.kind()) {
-        evaluate()
-    } else {
-        Finding::skipped(id, remark::NO_OPERATOR)
-    }
-}
-
-/// Evaluates a check of the cluster's resource.
-fn of_cluster(
-    preflight: &Preflight<'_>,
-    id: &str,
-    question: impl FnOnce(&Preflight<'_>, &Cluster) -> Finding,
-) -> Finding {
-    let fact = &preflight.survey.observed.cluster;
-    if_applicable(preflight, id, || {
-        evaluate_fact(id, "the cluster resource", fact, |it| {
-            question(preflight, it)
-        })
-    })
-}
-
 /// Evaluates a check on a fact, or returns an unknown finding if the fact could not be read.
 fn evaluate_fact<T>(
-    id: &str,
+    id: CheckId,
     what: &str,
     fact: &Fact<T>,
     evaluate_fact: impl FnOnce(&T) -> Finding,

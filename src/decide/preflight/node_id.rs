@@ -2,7 +2,7 @@
 
 use crate::{
     decide::facts::members::is_generated_id,
-    model::{check_id, finding::Finding, server_config::Server},
+    model::{check::CheckId, finding::Finding, server_config::Server},
 };
 
 use super::{
@@ -10,7 +10,7 @@ use super::{
     config::{evaluate_pending, unverified},
 };
 
-const ID: &str = check_id::RAFT_NODE_ID;
+const ID: CheckId = CheckId::RaftNodeId;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     if preflight.run.kind().changes_membership() {
@@ -31,7 +31,7 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let peer = members
         .filter(|it| !it.assumed)
         .and_then(|it| it.peer(&server.pod));
-    let listed = peer.map(|peer| peer.id.as_str());
+    let listed = peer.map(|peer| peer.id);
     let running = server.running.as_ref();
     let now = running.and_then(|config| config.node_id.as_deref());
     let now_is_generated =

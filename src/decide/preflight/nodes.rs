@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
-        check_id,
+        check::CheckId,
         command::Command,
         connection_failure::ConnectionFailure,
         endpoint::Route,
@@ -25,21 +25,6 @@ use crate::{
         waiver::Waiver,
     },
 };
-
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    problems: &Problems,
-    evidence: &Evidence,
-    findings: &mut Vec<Finding>,
-) {
-    findings.push(unsealed(preflight, problems));
-    findings.push(auto_unseal(preflight));
-    findings.push(tls(preflight, problems, evidence));
-    findings.push(versions_uniform(preflight));
-    findings.push(one_cluster_id(preflight, problems));
-    findings.push(standby_reads(preflight, problems));
-    findings.push(standby_forwards(preflight, problems));
-}
 
 /// Every pod that the cluster should have, with its server's responses.
 fn nodes<'a>(preflight: &Preflight<'a>) -> Vec<(PodName, Option<&'a NodeView>)> {
@@ -71,7 +56,7 @@ pub(super) fn silent(preflight: &Preflight<'_>) -> Option<String> {
 }
 
 /// The finding of a check that reports why servers did not respond.
-fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
+fn no_response(preflight: &Preflight<'_>, id: CheckId, why: &str) -> Finding {
     let finding = Finding::unknown(id, format!("baoctl cannot reach {why}"));
     let cluster = preflight.survey.observed.cluster.known();
     match cluster.and_then(|it| it.spec.proxy_protocol.as_deref()) {
@@ -84,13 +69,10 @@ fn no_response(preflight: &Preflight<'_>, id: &str, why: &str) -> Finding {
     }
 }
 
-/// Adds the usual causes if no Ready server responds to an unattended command, whose flags have worked before
+/// The usual causes if no Ready server responds to an unattended command, whose flags have worked before
 /// or come from baoctl's chart.
-pub(super) fn advise_connection(
-    preflight: &Preflight<'_>,
-    evidence: &Evidence,
-    findings: &mut [Finding],
-) {
+fn connection_advice(preflight: &Preflight<'_>) -> Option<NextStep> {
+    let evidence = &preflight.survey.evidence;
     let observed = &preflight.survey.observed;
     let silent = observed.nodes.iter().filter_map(|(pod, node)| {
         let why = node.health.unknown()?;
@@ -101,7 +83,7 @@ pub(super) fn advise_connection(
     });
     let (pods, causes): (Vec<PodName>, Vec<_>) = silent.unzip();
     if !preflight.intent.is_unattended || pods.is_empty() {
-        return;
+        return None;
     }
     let step = if causes
         .iter()
@@ -119,16 +101,21 @@ pub(super) fn advise_connection(
              through the API server instead, pass --connect port-forward",
         )
     } else {
-        return;
+        return None;
     };
-    let is_silence = |it: &&mut Finding| it.id == check_id::BAO_UNSEALED && it.verdict.stops();
-    if let Some(finding) = findings.iter_mut().find(is_silence) {
-        *finding = finding.clone().steps([step]);
-    }
+    Some(step)
 }
 
-fn unsealed(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::BAO_UNSEALED;
+pub(super) fn unsealed(preflight: &Preflight<'_>) -> Finding {
+    let finding = all_unsealed(preflight, &Problems::new(preflight));
+    if finding.verdict.stops() {
+        return finding.steps(connection_advice(preflight));
+    }
+    finding
+}
+
+fn all_unsealed(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
+    const ID: CheckId = CheckId::BaoUnsealed;
     let all = nodes(preflight);
     let is_sealed = |node: Option<&NodeView>| {
         node.is_some_and(|node| node.health.known().is_some() && !node.is_unsealed())
@@ -151,8 +138,8 @@ fn unsealed(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
     }
 }
 
-fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::BAO_AUTO_UNSEAL;
+pub(super) fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoAutoUnseal;
     let servers = match &preflight.survey.evidence.configuration {
         Fact::Known(servers) if servers.is_empty() => {
             return Finding::skipped(ID, "no servers were found");
@@ -165,8 +152,7 @@ fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
             );
         }
     };
-    let waits = preflight.run.waivers.contains(&Waiver::WaitForUnseal)
-        || preflight.intent.waives(&Waiver::WaitForUnseal);
+    let waits = preflight.waives(&Waiver::WaitForUnseal);
     match servers.iter().find_map(Server::next_seal) {
         Some(seal) if seal != SHAMIR => Finding::pass(ID, seal),
         Some(_) if waits => check_manual_unseal(preflight),
@@ -203,7 +189,7 @@ pub(super) fn without_key_holders(preflight: &Preflight<'_>) -> Vec<NextStep> {
 
 /// With manual unsealing, the liveness probe must not restart a new pod while it is sealed.
 fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::BAO_AUTO_UNSEAL;
+    const ID: CheckId = CheckId::BaoAutoUnseal;
     let voters = preflight.survey.observed.workload(Pool::Voters);
     match voters.map(|workload| &workload.spares_sealed) {
         Some(Fact::Known(true)) => Finding::warn(
@@ -231,8 +217,9 @@ fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn tls(preflight: &Preflight<'_>, problems: &Problems, evidence: &Evidence) -> Finding {
-    const ID: &str = check_id::BAO_TLS;
+pub(super) fn tls(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoTls;
+    let problems = &Problems::new(preflight);
     if let Some(why) = &preflight.survey.no_trust {
         return Finding::fail(
             ID,
@@ -268,7 +255,7 @@ fn tls(preflight: &Preflight<'_>, problems: &Problems, evidence: &Evidence) -> F
         ),
         Fact::Known(expires) => {
             let (run, now) = (preflight.run, preflight.survey.observed.at);
-            let mut all = evidence.certificates.values();
+            let mut all = preflight.survey.evidence.certificates.values();
             let lasts =
                 all.len() > 0 && all.all(|it| !it.served.is_near_end(now) || it.is_renewed(now));
             // A restart can bring the new certificate. A new version must not halt halfway for lack of one.
@@ -287,8 +274,8 @@ fn tls(preflight: &Preflight<'_>, problems: &Problems, evidence: &Evidence) -> F
     }
 }
 
-fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::BAO_VERSIONS_UNIFORM;
+pub(super) fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoVersionsUniform;
     let versions: BTreeSet<String> = nodes(preflight)
         .into_iter()
         .filter_map(|(_, node)| Some(node?.version()?.to_string()))
@@ -330,8 +317,9 @@ fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn one_cluster_id(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::BAO_ONE_CLUSTER_ID;
+pub(super) fn one_cluster_id(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoOneClusterId;
+    let problems = &Problems::new(preflight);
     let ids: BTreeSet<&str> = nodes(preflight)
         .into_iter()
         .filter_map(|(_, node)| node?.health.known()?.cluster_id.as_deref())
@@ -351,8 +339,9 @@ fn one_cluster_id(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
 
 /// Checks that standby reads are enabled. A standby proves that it can lead by serving a read
 /// itself, so with reads disabled, every standby appears unable to lead (O20).
-fn standby_reads(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = STANDBY_READS_CHECK;
+pub(super) fn standby_reads(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = STANDBY_READS_CHECK;
+    let problems = &Problems::new(preflight);
     let run = preflight.run;
     let has_standby = run.target.replicas != 1 || !run.kind().replaces_pods();
     let servers = preflight.survey.evidence.configuration.known();
@@ -390,8 +379,9 @@ fn standby_reads(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
 
 /// Checks that each standby forwarded a test write. A standby that cannot reach its leader reports
 /// a healthy status, but client writes through it fail (openbao#3676, openbao#3899).
-fn standby_forwards(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::BAO_STANDBY_FORWARDS;
+pub(super) fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoStandbyForwards;
+    let problems = &Problems::new(preflight);
     if let Some(finding) = problems
         .stop_new_run(ID)
         .or_else(|| without_login(preflight, ID))

@@ -3,14 +3,13 @@
 
 use super::{
     Preflight, TrialUse,
-    catalog::{self, When},
     proposal::{self, ProposedSet},
     read_only, seal,
 };
 use crate::{
     decide::safety::irreversible,
     model::{
-        check_id,
+        check::{CheckId, Excuse, When},
         finding::{Finding, Verdict},
         pending_change::Pending,
     },
@@ -82,16 +81,14 @@ fn may_be_correction(preflight: &Preflight<'_>, subject: &Subject) -> bool {
 }
 
 /// Gives a finding its verdict on this occasion.
-pub(super) fn conclude(
-    preflight: &Preflight<'_>,
-    pending: &Pending,
-    mut finding: Finding,
-) -> Finding {
+pub(super) fn conclude(preflight: &Preflight<'_>, mut finding: Finding) -> Finding {
+    let pending = &preflight.survey.evidence.pending;
+    let when = finding.id.rules().when;
     let needs = |flag: &str| finding.missing_flags.iter().any(|it| it.starts_with(flag));
     if matches!(preflight.restart(), Restart::ByScaling | Restart::ByUser)
         && (needs("--allow-downtime") || needs("--wait-for-unseal"))
     {
-        return Finding::skipped(&finding.id, "baoctl restarts no pod for this change");
+        return Finding::skipped(finding.id, "baoctl restarts no pod for this change");
     }
     if !preflight.intent.subject.has_manifests() {
         return finding;
@@ -100,7 +97,7 @@ pub(super) fn conclude(
     // any restart can make an upgrade irreversible, so its consent and its snapshot cannot wait.
     let precedes_apply = needs("--accept-one-way")
         || needs("--snapshot")
-            && !read_only::applies(preflight, &preflight.intent.subject)
+            && !read_only::applies(preflight)
             && irreversible::needs_consent(
                 &preflight.intent.versions,
                 preflight.run,
@@ -110,18 +107,18 @@ pub(super) fn conclude(
         finding.verdict = Verdict::Skipped;
     }
     let faults_change = finding.verdict == Verdict::Fail
-        && [check_id::RAFT_NODE_ID, check_id::RAFT_ADDRESSES].contains(&finding.id.as_str())
+        && [CheckId::RaftNodeId, CheckId::RaftAddresses].contains(&finding.id)
         && preflight.restart() != Restart::None;
     if may_be_correction(preflight, &preflight.intent.subject)
         && matches!(preflight.restart(), Restart::None | Restart::ByRun)
         && finding.verdict.stops()
-        && catalog::is_about_health(&finding.id)
+        && (when == When::Unhealthy || finding.id.is_excused_by(Excuse::Correction))
         && !faults_change
     {
         finding.verdict = Verdict::Warn;
         return finding;
     }
-    let applies = match catalog::when(&finding.id) {
+    let applies = match when {
         When::Always => true,
         When::Template => pending.changes_template(),
         When::Unhealthy => finding.verdict.stops(),
@@ -130,14 +127,14 @@ pub(super) fn conclude(
     match (preflight.restart(), finding.verdict) {
         (_, Verdict::Pass) => finding,
         (Restart::None, _) if !applies => Finding::skipped(
-            &finding.id,
+            finding.id,
             format!("not affected by this change: {}", finding.message),
         ),
         (Restart::ByRun, Verdict::Fail)
-            if proposal::may_be_revert(preflight, pending, &finding.id) =>
+            if proposal::may_be_revert(preflight, pending, finding.id) =>
         {
             Finding::warn(
-                &finding.id,
+                finding.id,
                 format!("if the servers run the live ConfigMap: {}", finding.message),
             )
             .remedy("Apply this change only if it reverts one that the upgrade refused")

@@ -1,6 +1,6 @@
 //! Checks of what the operator does before, during and after the run.
 
-use super::{Preflight, of_cluster, refused_template};
+use super::{Preflight, refused_template};
 use crate::{
     decide::operator::{
         migration,
@@ -8,7 +8,7 @@ use crate::{
         rendering::{self, CHECK},
     },
     model::{
-        check_id,
+        check::CheckId,
         cluster::{Cluster, ImageFailurePolicy},
         finding::{Finding, Verdict},
         intent::DriverChange,
@@ -16,27 +16,10 @@ use crate::{
     },
 };
 
-const VERIFICATION: &str = check_id::IMAGE_VERIFICATION;
-const PINNED: &str = check_id::IMAGE_PINNED;
+const VERIFICATION: CheckId = CheckId::ImageVerification;
+const PINNED: CheckId = CheckId::ImagePinned;
 
-pub(super) fn check(
-    preflight: &Preflight<'_>,
-    policy: ImageFailurePolicy,
-    findings: &mut Vec<Finding>,
-) {
-    findings.extend([
-        of_cluster(preflight, migration::CHECK, no_migration),
-        of_cluster(preflight, CHECK, template),
-        of_cluster(preflight, VERIFICATION, |preflight, cluster| {
-            verification(preflight, cluster, policy)
-        }),
-        of_cluster(preflight, PINNED, |preflight, cluster| {
-            pinned(preflight, cluster, policy)
-        }),
-    ]);
-}
-
-fn no_migration(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn no_migration(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
     match migration::obstacle(cluster) {
         Some((message, steps)) => Finding::fail(migration::CHECK, message).steps(steps),
         None => Finding::pass(migration::CHECK, cluster.operator.group.name()),
@@ -61,7 +44,7 @@ fn is_rendered_by_operator(preflight: &Preflight<'_>, cluster: &Cluster) -> bool
         && !rendering::is_refused(preflight.run, cluster)
 }
 
-fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     let Some(reason) = needed(preflight) else {
         return Finding::pass(CHECK, "the operator starts no rollout after the run");
     };
@@ -92,7 +75,7 @@ fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 /// The passing finding that both image checks share. Returns `None` if the checks have to look
 /// further, because the cluster verifies images and baoctl itself would write a new image.
 fn without_unverified_write(
-    id: &str,
+    id: CheckId,
     preflight: &Preflight<'_>,
     cluster: &Cluster,
 ) -> Option<Finding> {
@@ -112,11 +95,8 @@ fn without_unverified_write(
     Some(Finding::pass(id, why))
 }
 
-fn verification(
-    preflight: &Preflight<'_>,
-    cluster: &Cluster,
-    policy: ImageFailurePolicy,
-) -> Finding {
+pub(super) fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    let policy = preflight.survey.image_failure_policy;
     let image = &preflight.run.target.image;
     let only_warns = cluster.spec.verifies_images && policy == ImageFailurePolicy::Warn;
     if only_warns && is_rendered_by_operator(preflight, cluster) {
@@ -150,7 +130,8 @@ fn verification(
     })
 }
 
-fn pinned(preflight: &Preflight<'_>, cluster: &Cluster, policy: ImageFailurePolicy) -> Finding {
+pub(super) fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    let policy = preflight.survey.image_failure_policy;
     without_unverified_write(PINNED, preflight, cluster).unwrap_or_else(|| {
         let image = &preflight.run.target.image;
         if image.contains("@sha256:") {

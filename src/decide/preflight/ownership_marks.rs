@@ -3,21 +3,13 @@
 
 use crate::{
     decide::operator::restore_lock,
-    model::{check_id, cluster::Cluster, finding::Finding},
+    model::{check::CheckId, cluster::Cluster, finding::Finding},
 };
 
-use super::{Preflight, of_cluster};
+use super::Preflight;
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    findings.extend([
-        of_cluster(preflight, check_id::CLUSTER_RESTORE, |_, it| restore(it)),
-        of_cluster(preflight, check_id::CLUSTER_CLAIM, |_, it| claim(it)),
-        of_cluster(preflight, check_id::CLUSTER_POLICIES, |_, it| policies(it)),
-    ]);
-}
-
-fn restore(cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_RESTORE;
+pub(super) fn restore(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterRestore;
     if let Some(hold) = &cluster.ownership_marks.restore_hold {
         let message = format!("the cluster is locked by a restore: {hold}");
         return Finding::fail(ID, message).steps(restore_lock::release_steps(cluster));
@@ -38,8 +30,8 @@ fn restore(cluster: &Cluster) -> Finding {
     }
 }
 
-fn claim(cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_CLAIM;
+pub(super) fn claim(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterClaim;
     if cluster.ownership_marks.claimed {
         Finding::fail(
             ID,
@@ -54,8 +46,8 @@ fn claim(cluster: &Cluster) -> Finding {
 
 /// Warns if one of the operator's OpenBao policies is out of sync. That keeps the operator from
 /// starting an upgrade, but not baoctl, whose permissions are in a separate policy.
-fn policies(cluster: &Cluster) -> Finding {
-    const ID: &str = check_id::CLUSTER_POLICIES;
+pub(super) fn policies(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::ClusterPolicies;
     const CONDITION: &str = "PolicyReconciliationReady";
     if !cluster.ownership_marks.reconciles_policies {
         return Finding::skipped(ID, "the operator does not reconcile its policies");

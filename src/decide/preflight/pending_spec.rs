@@ -1,18 +1,18 @@
 //! The changes to the spec that the operator applies after the run, without a trial or a safety gate.
 
-use super::{Preflight, audit, doubt, if_applicable};
+use super::{Preflight, audit, doubt};
 use crate::{
     decide::facts::downtime,
-    model::{check_id, finding::Finding},
+    model::{check::CheckId, finding::Finding},
 };
 
 const SEPARATELY: &str =
     "Revert that change for now, and apply it separately, before or after this upgrade";
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::OPERATOR_SPEC;
+    const ID: CheckId = CheckId::OperatorSpec;
     let pending = &preflight.survey.pending_spec;
-    if_applicable(preflight, ID, || match pending.warning() {
+    match pending.warning() {
         // An unfinished run must be able to end.
         Some(message) if preflight.resuming => Finding::warn(ID, message).remedy(SEPARATELY),
         Some(message) => {
@@ -25,7 +25,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
              the version later, without baoctl's checks",
         ),
         None => Finding::pass(ID, "no other change to the spec is known to be pending"),
-    })
+    }
 }
 
 /// The result of a check that the same change would fail on a chart cluster. It is `usual` if that
@@ -33,21 +33,21 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
 pub(super) fn or_refusal(preflight: &Preflight<'_>, usual: Finding) -> Finding {
     let pending = &preflight.survey.pending_spec;
     let is_fatal = audit::is_irreversible(preflight) || downtime::is_unavoidable(preflight.run);
-    let message = match usual.id.as_str() {
+    let message = match usual.id {
         _ if usual.verdict.stops() || preflight.resuming => return usual,
-        check_id::CONFIG_SEAL if pending.changes_seal => "spec.unseal names another seal or key, \
-                                                          with which the servers would not unseal"
+        CheckId::ConfigSeal if pending.changes_seal => "spec.unseal names another seal or key, \
+                                                        with which the servers would not unseal"
             .to_owned(),
-        check_id::CONFIG_AUDIT if !pending.changed_devices.is_empty() => format!(
+        CheckId::ConfigAudit if !pending.changed_devices.is_empty() => format!(
             "spec.audit changes audit device {}, which OpenBao rejects, so no server could lead",
             pending.changed_devices.join(", ")
         ),
-        check_id::CONFIG_AUDIT if !pending.new_devices.is_empty() && is_fatal => format!(
+        CheckId::ConfigAudit if !pending.new_devices.is_empty() && is_fatal => format!(
             "spec.audit adds audit device {}, which no trial can try before the operator applies \
              it; if a leader cannot create it, no server can lead",
             pending.new_devices.join(", ")
         ),
         _ => return usual,
     };
-    Finding::fail(&usual.id, message).remedy(SEPARATELY)
+    Finding::fail(usual.id, message).remedy(SEPARATELY)
 }

@@ -10,7 +10,7 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check_id,
+        check::CheckId,
         finding::Finding,
         next_step::NextStep,
         plugin_settings::{Binary, Contents, PluginSettings},
@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-const ID: &str = check_id::CONFIG_PLUGINS;
+const ID: CheckId = CheckId::ConfigPlugins;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let (run, observed) = (preflight.run, &preflight.survey.observed);

@@ -7,7 +7,7 @@ use crate::{
     decide::{facts::plugin_advice, safety::irreversible},
     model::{
         backends::{Backend, Backends},
-        check_id,
+        check::CheckId,
         command::Command,
         fact::Fact,
         finding::{Finding, Verdict},
@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-const ID: &str = check_id::VERSION_REMOVED_PLUGINS;
+const ID: CheckId = CheckId::VersionRemovedPlugins;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
@@ -100,7 +100,7 @@ pub(super) fn are_mounts_unread(preflight: &Preflight<'_>) -> bool {
         && !removed.is_empty()
         && backends.is_none_or(|it| !it.denied.is_empty())
         && is_reversible(preflight)
-        && !run.waivers.contains(&Waiver::IgnoreCheck(ID.to_owned()))
+        && !run.waivers.contains(&Waiver::IgnoreCheck(ID))
 }
 
 /// How to check the mounts manually.

@@ -10,6 +10,7 @@ use crate::{
     },
     model::{
         assessment::{Assessment, Problem, ProblemId},
+        check::CheckId,
         command::Command,
         finding::{Finding, Verdict},
         names::PodName,
@@ -20,7 +21,7 @@ use crate::{
     },
 };
 
-fn finding_of(check: &str, verdict: Verdict, problems: &[&Problem]) -> Option<Finding> {
+fn finding_of(check: CheckId, verdict: Verdict, problems: &[&Problem]) -> Option<Finding> {
     let messages: Vec<&str> = problems.iter().map(|it| it.message.as_str()).collect();
     let steps = problems.iter().flat_map(|it| it.advice());
     (!messages.is_empty()).then(|| Finding::new(check, verdict, messages.join("; ")).steps(steps))
@@ -41,7 +42,7 @@ pub(crate) fn without_change(assessment: &Assessment, waivers: &[Waiver]) -> Vec
         let is_unknown = problems.iter().all(|it| it.id == ProblemId::Unavailable);
         finding_of(
             check,
-            if waivers.contains(&Waiver::IgnoreCheck(check.to_owned())) {
+            if waivers.contains(&Waiver::IgnoreCheck(check)) {
                 Verdict::Ignored
             } else if is_unknown {
                 Verdict::Unknown
@@ -115,12 +116,12 @@ impl<'a> Problems<'a> {
         self.all.iter().any(|it| it.id == id)
     }
 
-    fn of(&self, check: &str) -> impl Iterator<Item = &Problem> {
+    fn of(&self, check: CheckId) -> impl Iterator<Item = &Problem> {
         self.all.iter().filter(move |it| gate(it.id).1 == [check])
     }
 
     /// The finding that reports the problems of a check, if it has any.
-    pub(super) fn finding(&self, check: &str, verdict: Verdict) -> Option<Finding> {
+    pub(super) fn finding(&self, check: CheckId, verdict: Verdict) -> Option<Finding> {
         finding_of(check, verdict, &self.of(check).collect::<Vec<_>>())
     }
 
@@ -143,7 +144,7 @@ impl<'a> Problems<'a> {
                 Gate::Stops | Gate::StopsNewVersion => Verdict::Fail,
             };
             let is_reported = |it: &Finding| {
-                checks.contains(&it.id.as_str()) && (it.verdict.stops() || it.verdict == verdict)
+                checks.contains(&it.id) && (it.verdict.stops() || it.verdict == verdict)
             };
             if findings.iter().any(is_reported) {
                 continue;
@@ -174,12 +175,12 @@ impl<'a> Problems<'a> {
     }
 
     /// Fails a check with its problems, or with `symptom` if it has none.
-    pub(super) fn fail_or(&self, check: &str, symptom: impl FnOnce() -> Finding) -> Finding {
+    pub(super) fn fail_or(&self, check: CheckId, symptom: impl FnOnce() -> Finding) -> Finding {
         self.finding(check, Verdict::Fail).unwrap_or_else(symptom)
     }
 
     /// Like `finding`, but stops only a new run. An unfinished run must be able to roll back.
-    pub(super) fn stop_new_run(&self, check: &str) -> Option<Finding> {
+    pub(super) fn stop_new_run(&self, check: CheckId) -> Option<Finding> {
         self.finding(
             check,
             if self.is_unfinished {
@@ -192,7 +193,7 @@ impl<'a> Problems<'a> {
 
     /// Like `stop_new_run`, but only for a problem that waiting cannot clear. Use it for servers that
     /// may still be starting, such as green ones.
-    pub(super) fn permanent(&self, check: &str) -> Option<Finding> {
+    pub(super) fn permanent(&self, check: CheckId) -> Option<Finding> {
         self.of(check).find(|it| !it.may_clear)?;
         self.stop_new_run(check)
     }

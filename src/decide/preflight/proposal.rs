@@ -4,7 +4,7 @@ use super::{Preflight, Restart, Subject, config::servers, scaling::Scaling, with
 use crate::{
     decide::facts::{downtime, leadership, versions::is_one_way},
     model::{
-        check_id,
+        check::{CheckId, Excuse},
         fact::Fact,
         finding::{Finding, Verdict},
         names::PodName,
@@ -18,7 +18,7 @@ use crate::{
     },
 };
 
-const ID: &str = check_id::WORKLOAD_STATEFULSET;
+const ID: CheckId = CheckId::WorkloadStatefulset;
 /// How many settings the answer names.
 const NAMED: usize = 8;
 
@@ -115,10 +115,10 @@ fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
 /// The findings that depend on the `others`: those about the StatefulSet itself, and the answer.
 pub(super) fn check(
     preflight: &Preflight<'_>,
-    pending: &Pending,
     scaling: Option<&Scaling<'_>>,
     others: &[Finding],
 ) -> Vec<Finding> {
+    let pending = &preflight.survey.evidence.pending;
     let Subject::Manifests(set) = &preflight.intent.subject else {
         return Vec::new();
     };
@@ -128,7 +128,7 @@ pub(super) fn check(
         .or_else(|| Some(scaling?.check(others)))
     {
         let has_failed = others.iter().any(|it| it.id == ID && it.verdict.stops());
-        if !has_failed && !preflight.intent.waives(&Waiver::IgnoreCheck(ID.to_owned())) {
+        if !has_failed && !preflight.intent.waives(&Waiver::IgnoreCheck(ID)) {
             findings.push(finding);
         }
         if pending.restarts() == 0 && !pending.changes_template() {
@@ -143,7 +143,7 @@ pub(super) fn check(
 /// Whether this check compares the proposal with a ConfigMap that no upgrade may have applied. A
 /// difference is then no failure, because the proposal may be its revert. The upgrade compares the
 /// running files.
-pub(super) fn may_be_revert(preflight: &Preflight<'_>, pending: &Pending, id: &str) -> bool {
+pub(super) fn may_be_revert(preflight: &Preflight<'_>, pending: &Pending, id: CheckId) -> bool {
     let could_be_running = |it: &Server| {
         it.seal_change().is_none()
             && it
@@ -155,12 +155,7 @@ pub(super) fn may_be_revert(preflight: &Preflight<'_>, pending: &Pending, id: &s
                 .data_location()
                 .is_some_and(|at| at.backing.is_persistent())
     };
-    [
-        check_id::WORKLOAD_STORAGE,
-        check_id::CONFIG_SEAL,
-        check_id::CONFIG_AUDIT,
-    ]
-    .contains(&id)
+    id.is_excused_by(Excuse::PossibleRevert)
         && pending.may_be_revert()
         && without_raft::storage(preflight).is_none()
         && servers(preflight).iter().all(could_be_running)
@@ -176,7 +171,7 @@ pub(crate) fn without_restart(pending: &Pending) -> Finding {
                 remark::RESTARTS,
                 doubt.evidence()
             );
-            return Finding::pass(check_id::CHART_BEHIND, message);
+            return Finding::pass(CheckId::ChartBehind, message);
         }
         (None, Some((_, labels))) => format!(
             "the running pods get the new {}",
@@ -189,7 +184,7 @@ pub(crate) fn without_restart(pending: &Pending) -> Finding {
         (None, None) => "their pod template and configuration stay the same".to_owned(),
     };
     Finding::pass(
-        check_id::CHART_BEHIND,
+        CheckId::ChartBehind,
         format!("{} no server; {message}", remark::RESTARTS),
     )
 }
@@ -209,7 +204,7 @@ fn answer(
             .iter()
             .find(|it| it.id == id && it.verdict == Verdict::Warn)
     };
-    let unheld = warning(check_id::CHART_STRATEGY).map(|_| {
+    let unheld = warning(CheckId::ChartStrategy).map(|_| {
         "unless you pause first, Kubernetes restarts every server without checks".to_owned()
     });
     if restarts == 0 {
@@ -217,7 +212,7 @@ fn answer(
             .into_iter()
             .chain(unheld)
             .collect();
-        return Finding::pass(check_id::CHART_BEHIND, parts.join("; "));
+        return Finding::pass(CheckId::ChartBehind, parts.join("; "));
     }
     let only_cures = restarts <= to_cure.len();
     let mut parts = vec![if only_cures {
@@ -252,7 +247,7 @@ fn answer(
     }
     if servers.iter().any(|it| it.next_seal() == Some(SHAMIR)) {
         parts.push("each restarted server needs the unseal keys".to_owned());
-        parts.extend(warning(check_id::SERVICE_NOT_READY_ADDRESSES).map(|it| it.message.clone()));
+        parts.extend(warning(CheckId::ServiceNotReadyAddresses).map(|it| it.message.clone()));
     }
     if is_irreversible {
         parts.push(format!("only a snapshot can return it to {}", run.from));
@@ -278,5 +273,5 @@ fn answer(
     flags.dedup();
     parts.extend(unheld);
     parts.extend((!flags.is_empty()).then(|| format!("the upgrade needs {}", flags.join(" "))));
-    Finding::pass(check_id::CHART_BEHIND, parts.join("; "))
+    Finding::pass(CheckId::ChartBehind, parts.join("; "))
 }

@@ -5,14 +5,14 @@
 //! reports it.
 
 use crate::model::{
-    check_id,
+    check::CheckId,
     finding::Finding,
     room::{Limit, Room},
 };
 
 use super::{Preflight, evaluate_fact};
 
-const ID: &str = check_id::COLOURS_ROOM;
+const ID: CheckId = CheckId::ColoursRoom;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     evaluate_fact(

@@ -8,7 +8,7 @@ use crate::{
     },
     model::{
         blocker::Blocker,
-        check_id,
+        check::CheckId,
         command::Command,
         finding::{Finding, Verdict},
         names::PodName,
@@ -25,17 +25,9 @@ use crate::{
 /// a second apart, so this tolerates 1,000 writes per second.
 const LAG: u64 = 1000;
 
-pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
-    findings.push(one_leader(preflight, problems));
-    findings.push(addresses(preflight, problems));
-    findings.push(voters_are_pods(preflight, problems));
-    findings.push(no_orphaned_voters(preflight, problems));
-    findings.push(quorum_margin(preflight));
-    findings.push(in_sync(preflight, problems));
-}
-
-fn one_leader(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::RAFT_ONE_LEADER;
+pub(super) fn one_leader(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftOneLeader;
+    let problems = &Problems::new(preflight);
     match leadership::leader(&preflight.survey.observed) {
         Ok(leader) => Finding::pass(ID, leader.pod.pod.name.to_string()),
         Err(blocker @ Blocker::Unseen { .. }) => Finding::unknown(ID, blocker.to_string()),
@@ -67,8 +59,9 @@ fn no_response(observed: &Observation) -> String {
     format!("baoctl cannot reach {errors}")
 }
 
-fn addresses(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::RAFT_ADDRESSES;
+pub(super) fn addresses(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftAddresses;
+    let problems = &Problems::new(preflight);
     let observed = &preflight.survey.observed;
     evaluate_fact(ID, "the StatefulSet", &observed.voters, |workload| {
         let foreign: Vec<&str> = workload
@@ -140,7 +133,7 @@ fn short_lived(
     problems: &Problems,
     workload: &Workload,
 ) -> Option<Finding> {
-    const ID: &str = check_id::RAFT_ADDRESSES;
+    const ID: CheckId = CheckId::RaftAddresses;
     let (run, observed) = (preflight.run, &preflight.survey.observed);
     if workload.replicas < 2 || !run.kind().replaces_pods() {
         return None;
@@ -198,11 +191,9 @@ fn short_lived(
     ]))
 }
 
-fn voters_are_pods(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
-    if let Some(finding) = without_login(preflight, ID) {
-        return finding;
-    }
+pub(super) fn voters_are_pods(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftVotersArePods;
+    let problems = &Problems::new(preflight);
     if preflight.resuming && preflight.run.kind().changes_membership() {
         return Finding::skipped(ID, "the run manages the voters during a blue/green upgrade");
     }
@@ -214,7 +205,7 @@ fn voters_are_pods(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
 /// Evaluates a check on the Raft configuration and the StatefulSet, if both could be read.
 fn listed(
     preflight: &Preflight<'_>,
-    id: &str,
+    id: CheckId,
     question: impl FnOnce(&Membership, &Workload) -> Finding,
 ) -> Finding {
     let observed = &preflight.survey.observed;
@@ -236,7 +227,7 @@ fn compare(
     membership: &Membership,
     workload: &Workload,
 ) -> Finding {
-    const ID: &str = check_id::RAFT_VOTERS_ARE_PODS;
+    const ID: CheckId = CheckId::RaftVotersArePods;
     let is_spare = |name: &PodName| {
         preflight.run.kind().replaces_pods() && members::is_spare(name, &preflight.survey.observed)
     };
@@ -278,11 +269,9 @@ fn compare(
 
 /// Fails if a Raft voter has no pod. Such a voter counts towards quorum but never responds, so
 /// waiting cannot help.
-fn no_orphaned_voters(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::RAFT_NO_STRANGERS;
-    if let Some(finding) = without_login(preflight, ID) {
-        return finding;
-    }
+pub(super) fn no_orphaned_voters(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftNoStrangers;
+    let problems = &Problems::new(preflight);
     listed(preflight, ID, |_, _| {
         problems
             .finding(ID, Verdict::Fail)
@@ -290,8 +279,8 @@ fn no_orphaned_voters(preflight: &Preflight<'_>, problems: &Problems) -> Finding
     })
 }
 
-fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::RAFT_QUORUM_MARGIN;
+pub(super) fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftQuorumMargin;
     let observed = &preflight.survey.observed;
     evaluate_fact(ID, "the StatefulSet", &observed.voters, |workload| {
         // Prefer the Raft configuration, because a voter without a pod also counts.
@@ -360,8 +349,9 @@ fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-fn in_sync(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::RAFT_IN_SYNC;
+pub(super) fn in_sync(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::RaftInSync;
+    let problems = &Problems::new(preflight);
     if let Some(finding) = problems.stop_new_run(ID) {
         return finding;
     }

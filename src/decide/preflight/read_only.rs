@@ -3,27 +3,10 @@
 
 use super::{Preflight, Subject};
 use crate::model::{
-    check_id,
+    check::{CheckId, Need},
     finding::{Finding, Verdict},
     survey::{Permission, Survey},
 };
-
-/// The checks that try a write, or that need the rights of an upgrade.
-const NEED_WRITES: [&str; 5] = [
-    check_id::KUBE_ADMISSION,
-    check_id::AUTH_CAPABILITIES,
-    check_id::AUTH_IDLE_ENTRY,
-    check_id::BAO_STANDBY_FORWARDS,
-    check_id::TRIAL_SERVER,
-];
-
-/// The checks that read objects which only the Role for blue/green upgrades covers.
-const NEED_MORE_READS: [&str; 4] = [
-    check_id::COLOURS_BLUE,
-    check_id::COLOURS_VOLUMES,
-    check_id::COLOURS_ROOM,
-    check_id::COLOURS_HOOK,
-];
 
 /// A port-forward and a token are created, but change nothing.
 fn is_write(permission: &Permission) -> bool {
@@ -42,8 +25,8 @@ pub(crate) fn is_read_only(survey: &Survey) -> bool {
 }
 
 /// Whether these checks precede no run, and the account could start none.
-pub(super) fn applies(preflight: &Preflight<'_>, subject: &Subject) -> bool {
-    !matches!(subject, Subject::Run) && is_read_only(preflight.survey)
+pub(super) fn applies(preflight: &Preflight<'_>) -> bool {
+    !matches!(preflight.intent.subject, Subject::Run) && is_read_only(preflight.survey)
 }
 
 /// Skips the checks that the account cannot run, and names them in the result of `kube.permissions`.
@@ -57,14 +40,14 @@ pub(super) fn adapt(preflight: &Preflight<'_>, has_trial: bool, findings: &mut [
         unchecked.push("the login, Raft".to_owned());
     }
     for finding in &mut *findings {
-        let id = finding.id.as_str();
+        let id = finding.id;
         let is_unchecked = match id {
-            check_id::TRIAL_SERVER => has_trial,
-            _ if NEED_MORE_READS.contains(&id) => finding.verdict == Verdict::Unknown,
-            _ => NEED_WRITES.contains(&id) && finding.verdict.stops(),
+            CheckId::TrialServer => has_trial,
+            _ if id.needs(Need::BlueGreenReads) => finding.verdict == Verdict::Unknown,
+            _ => id.needs(Need::Writes) && finding.verdict.stops(),
         };
         if is_unchecked {
-            unchecked.push(finding.id.clone());
+            unchecked.push(id.to_string());
             *finding = Finding::skipped(id, "this account may only read");
         }
     }
@@ -73,8 +56,8 @@ pub(super) fn adapt(preflight: &Preflight<'_>, has_trial: bool, findings: &mut [
         unchecked.join(", ")
     );
     for finding in findings {
-        if finding.id == check_id::KUBE_PERMISSIONS && finding.verdict != Verdict::Ignored {
-            *finding = Finding::warn(check_id::KUBE_PERMISSIONS, &message);
+        if finding.id == CheckId::KubePermissions && finding.verdict != Verdict::Ignored {
+            *finding = Finding::warn(CheckId::KubePermissions, &message);
         }
     }
 }

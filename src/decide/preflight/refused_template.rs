@@ -10,7 +10,7 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check_id, cluster::Cluster, command::Command, finding::Finding, image::repository,
+        check::CheckId, cluster::Cluster, command::Command, finding::Finding, image::repository,
         next_step::NextStep, record::RunRecord, upgrade_line::UpgradeLine, version::Version,
         waiver::Waiver,
     },
@@ -81,7 +81,7 @@ fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) ->
         )
     };
     if cluster.spec.verifies_images {
-        run = waiving(waiving(run, CHECK), check_id::IMAGE_VERIFICATION);
+        run = waiving(waiving(run, CHECK), CheckId::ImageVerification);
     }
     NextStep::run(description, UpgradeLine::to_start(&run, &cluster.reference))
 }
@@ -109,8 +109,8 @@ fn from_intermediate(run: &RunRecord) -> RunRecord {
     second
 }
 
-fn waiving(mut run: RunRecord, check: &str) -> RunRecord {
-    let waiver = Waiver::IgnoreCheck(check.to_owned());
+fn waiving(mut run: RunRecord, check: CheckId) -> RunRecord {
+    let waiver = Waiver::IgnoreCheck(check);
     if !run.waivers.contains(&waiver) {
         run.waivers.push(waiver);
     }

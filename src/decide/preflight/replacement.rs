@@ -7,11 +7,13 @@ use crate::{
         trial::coverage,
     },
     model::{
-        check_id::WORKLOAD_REPLACEMENT as ID,
+        check::CheckId,
         fact::Fact,
         finding::{Finding, Verdict},
     },
 };
+
+const ID: CheckId = CheckId::WorkloadReplacement;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let situation = Situation {

@@ -2,13 +2,15 @@
 
 use super::{Preflight, doubt};
 use crate::model::{
-    check_id::BAO_REVIEWER_TOKEN as ID,
+    check::CheckId,
     command::Command,
     fact::Fact,
     finding::Finding,
     next_step::NextStep,
     reviewer_token::{Authority, ReviewerToken},
 };
+
+const ID: CheckId = CheckId::BaoReviewerToken;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     match &preflight.survey.reviewer_tokens {

@@ -13,7 +13,7 @@ use crate::{
     },
     model::{
         assessment::Assessment,
-        check_id,
+        check::{CheckId, Excuse},
         command::Command,
         evidence::Evidence,
         finding::Finding,
@@ -28,28 +28,7 @@ use crate::{
     },
 };
 
-const ID: &str = check_id::WORKLOAD_STATEFULSET;
-/// The checks of baoctl's own permissions, which the user's steps do not need.
-const OF_WRITES: [&str; 3] = [
-    check_id::KUBE_PERMISSIONS,
-    check_id::KUBE_ADMISSION,
-    check_id::AUTH_CAPABILITIES,
-];
-/// The checks that fail for a server that has left Raft, or does not work.
-const OF_MEMBERS: &[&str] = &[
-    check_id::WORKLOAD_REPLICAS_READY,
-    check_id::WORKLOAD_DISRUPTION_BUDGET,
-    check_id::SERVICE_NOT_READY_ADDRESSES,
-    check_id::BAO_UNSEALED,
-    check_id::BAO_TLS,
-    check_id::BAO_VERSIONS_UNIFORM,
-    check_id::BAO_ONE_CLUSTER_ID,
-    check_id::BAO_STANDBY_READS,
-    check_id::BAO_STANDBY_FORWARDS,
-    check_id::RAFT_VOTERS_ARE_PODS,
-    check_id::RAFT_QUORUM_MARGIN,
-    check_id::RAFT_IN_SYNC,
-];
+const ID: CheckId = CheckId::WorkloadStatefulset;
 const APPLY: &str = "Keep these values";
 
 /// The finding with the steps of the scaling, or else one that says what must change first.
@@ -70,11 +49,8 @@ pub(super) struct Scaling<'a> {
 }
 
 impl<'a> Scaling<'a> {
-    pub(super) fn of(
-        preflight: &Preflight<'a>,
-        evidence: &'a Evidence,
-        assessment: &'a Assessment,
-    ) -> Option<Self> {
+    pub(super) fn of(preflight: &Preflight<'a>) -> Option<Self> {
+        let evidence = &preflight.survey.evidence;
         let (Subject::Manifests(proposed), Restart::ByScaling) =
             (&preflight.intent.subject, preflight.restart())
         else {
@@ -90,7 +66,7 @@ impl<'a> Scaling<'a> {
                 server: evidence.servers().first()?,
             },
             inventory: &evidence.inventory,
-            assessment,
+            assessment: preflight.assessment,
             changes_version: run.from != run.target.version,
             may_create_directory: proposed.has_init_container
                 || run.target.version.line() >= (2, 7),
@@ -113,7 +89,7 @@ impl<'a> Scaling<'a> {
         // The steps assume a healthy cluster, and values that work.
         let obstacle = others
             .iter()
-            .find(|it| it.verdict.stops() && !OF_WRITES.contains(&it.id.as_str()));
+            .find(|it| it.verdict.stops() && !it.id.is_excused_by(Excuse::UserSteps));
         let finding = match (result, obstacle) {
             (Ok(steps), Some(other)) => Finding::new(ID, steps.verdict, steps.message).remedy(
                 format!("Fix {}, and repeat this command to see the steps", other.id),
@@ -125,22 +101,14 @@ impl<'a> Scaling<'a> {
     }
 
     /// Why a failure of this check does not matter, if it can only concern servers that stop.
-    pub(super) fn exemption(&self, id: &str) -> Option<&'static str> {
+    pub(super) fn exemption(&self, id: CheckId) -> Option<&'static str> {
         if self.replicas > self.set.replicas {
             return None;
         }
         if self.undoes_scale_up() {
-            let of_health = [
-                check_id::OF_RAFT,
-                check_id::OF_SERVERS,
-                check_id::OF_TOKEN,
-                OF_MEMBERS,
-                &[check_id::WORKLOAD_VOLUMES],
-            ];
-            return of_health
-                .iter()
-                .any(|it| it.contains(&id))
-                .then_some("this change stops only servers that do not work");
+            return (id.is_excused_by(Excuse::UndoneScaleUp)
+                || id.is_excused_by(Excuse::FormerMember))
+            .then_some("this change stops only servers that do not work");
         }
         let list = self.members()?;
         let removed: Vec<PodName> = self.pods().filter(|it| list.peer(it).is_none()).collect();
@@ -152,7 +120,7 @@ impl<'a> Scaling<'a> {
             .set
             .pod_names()
             .all(|it| removed.contains(&it) || works(&it));
-        (!removed.is_empty() && members_work && OF_MEMBERS.contains(&id))
+        (!removed.is_empty() && members_work && id.is_excused_by(Excuse::FormerMember))
             .then_some("it concerns servers that are not Raft members")
     }
 

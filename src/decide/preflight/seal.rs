@@ -5,7 +5,7 @@ use super::{
     config::{evaluate_pending, for_gap, syntax_error, to_be_replaced, unverified},
     doubt,
     nodes::without_key_holders,
-    plugin_stanzas, seal_key,
+    pending_spec, plugin_stanzas, seal_key,
 };
 use crate::{
     decide::{
@@ -15,7 +15,7 @@ use crate::{
     },
     model::{
         backends::{NamespaceSeal, NamespaceSeals},
-        check_id,
+        check::CheckId,
         finding::Finding,
         node::NodeView,
         server_config::{Gap, Plugin, SHAMIR, Server},
@@ -26,7 +26,7 @@ use crate::{
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
 pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::VERSION_REMOVED_SEAL;
+    const ID: CheckId = CheckId::VersionRemovedSeal;
     let to = &preflight.run.target.version;
     let removed = preflight
         .intent
@@ -64,18 +64,14 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
 
 /// Judges the seal by the leader's own periodic test. A request that makes the leader use its seal
 /// can hang its next step-down, so preflight sends none (`docs/facts/openbao.md` O46).
-pub(super) fn service(
-    preflight: &Preflight<'_>,
-    log: Option<&(String, Vec<String>)>,
-    has_trial: bool,
-) -> Finding {
-    const ID: &str = check_id::BAO_SEAL_SERVICE;
-    let Some((kind, log)) = log else {
+pub(super) fn service(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoSealService;
+    let Some((kind, log)) = &preflight.survey.seal_log else {
         return Finding::skipped(ID, "no leader reports a seal with an external service");
     };
     match server_log::failed_seal_test(log, preflight.survey.observed.at) {
         Some(line) => seal::refusal(format!("the leader cannot use its {kind} seal: {line}")),
-        None if downtime::is_unavoidable(preflight.run) && !has_trial => {
+        None if downtime::is_unavoidable(preflight.run) && !preflight.has_trial() => {
             let message = format!(
                 "only a trial or a restart shows that the {kind} seal can decrypt, and no server \
                  is spare"
@@ -93,7 +89,11 @@ pub(super) fn service(
 /// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which
 /// every server is unsealed manually.
 pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::CONFIG_SEAL;
+    pending_spec::or_refusal(preflight, of_stanzas(preflight))
+}
+
+fn of_stanzas(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::ConfigSeal;
     evaluate_pending(preflight, ID, |servers| {
         match type_change(preflight) {
             None => {
@@ -150,8 +150,8 @@ pub(super) fn refuses_to_leave_shamir(preflight: &Preflight<'_>) -> bool {
 }
 
 fn is_change_waived(preflight: &Preflight<'_>) -> bool {
-    let waiver = Waiver::IgnoreCheck(check_id::CONFIG_SEAL.to_owned());
-    preflight.intent.waives(&waiver) || preflight.run.waivers.contains(&waiver)
+    let waiver = Waiver::IgnoreCheck(CheckId::ConfigSeal);
+    preflight.waives(&waiver)
 }
 
 /// Whether the user lets the run change the seal of a working cluster, which no rollback undoes.
@@ -163,7 +163,7 @@ pub(super) fn is_migrated(preflight: &Preflight<'_>) -> bool {
 
 /// The result of `version.one-way-pair` for a change of the seal, if the versions alone are reversible.
 pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
-    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+    const ID: CheckId = CheckId::VersionOneWayPair;
     let what = format!(
         "the change to the {} seal is irreversible once a new server becomes leader, and an \
          interruption can then make all data unreadable",
@@ -171,9 +171,7 @@ pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
     );
     Some(if !is_migrated(preflight) {
         Finding::skipped(ID, what)
-    } else if preflight.intent.waives(&Waiver::AcceptOneWay)
-        || preflight.run.waivers.contains(&Waiver::AcceptOneWay)
-    {
+    } else if preflight.waives(&Waiver::AcceptOneWay) {
         Finding::warn(ID, what)
     } else {
         Finding::fail(ID, what)
@@ -190,7 +188,7 @@ fn key_change(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
                 !server.changed_since_start.is_empty() && server.next_seal() != Some(SHAMIR);
             may_differ.then(|| {
                 let usual = Finding::warn(
-                    check_id::CONFIG_SEAL,
+                    CheckId::ConfigSeal,
                     format!("cannot verify that the seal's key stays the same: {gap}"),
                 )
                 .remedy(
@@ -205,8 +203,9 @@ fn key_change(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
 
 /// Warns if namespaces with their own seal need their key holders. A server holds a namespace's key
 /// only in memory, and gets it from the leader after a restart (`docs/facts/openbao.md` O33).
-pub(super) fn namespaces(preflight: &Preflight<'_>, seals: &NamespaceSeals) -> Finding {
-    const ID: &str = check_id::BAO_NAMESPACE_SEALS;
+pub(super) fn namespaces(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::BaoNamespaceSeals;
+    let seals = &preflight.survey.evidence.namespaces;
     let namespaces = &seals.found;
     let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
     let own = format!("these namespaces have their own seal: {}", paths.join(", "));

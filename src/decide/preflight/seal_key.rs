@@ -1,8 +1,10 @@
 //! Whether the new pods have the key that encrypts the cluster's root key.
 
-use crate::model::{check_id, finding::Finding, server_config::ServerConfig, setting::SealSetting};
+use crate::model::{
+    check::CheckId, finding::Finding, server_config::ServerConfig, setting::SealSetting,
+};
 
-const ID: &str = check_id::CONFIG_SEAL;
+const ID: CheckId = CheckId::ConfigSeal;
 
 /// The finding for two configurations of the same seal type, if its key changes.
 pub(super) fn compare(running: &ServerConfig, next: &ServerConfig) -> Option<Finding> {

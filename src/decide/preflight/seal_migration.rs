@@ -3,7 +3,7 @@
 use crate::{
     decide::facts::{leadership, maintenance, storage_advice::Release},
     model::{
-        check_id,
+        check::CheckId,
         command::Command,
         finding::{Finding, Verdict},
         next_step::NextStep,
@@ -21,7 +21,7 @@ pub(crate) fn add_steps(
 ) {
     let Some(at) = findings
         .iter()
-        .position(|it| it.id == check_id::CONFIG_SEAL && it.verdict == Verdict::Fail)
+        .position(|it| it.id == CheckId::ConfigSeal && it.verdict == Verdict::Fail)
     else {
         return;
     };
@@ -35,10 +35,10 @@ pub(crate) fn add_steps(
 fn obstacle(findings: &[Finding], (run, survey): (&RunRecord, &Survey)) -> Option<String> {
     let is_tried = findings
         .iter()
-        .any(|it| it.id == check_id::TRIAL_SERVER && it.verdict == Verdict::Pass);
+        .any(|it| it.id == CheckId::TrialServer && it.verdict == Verdict::Pass);
     let oldest = maintenance::oldest_for_seal_migration();
     let has_run = findings.iter().any(|it| {
-        it.id == check_id::TRIAL_SERVER && matches!(it.verdict, Verdict::Warn | Verdict::Fail)
+        it.id == CheckId::TrialServer && matches!(it.verdict, Verdict::Warn | Verdict::Fail)
     });
     Some(if run.from < oldest {
         format!(
@@ -63,17 +63,17 @@ fn obstacle(findings: &[Finding], (run, survey): (&RunRecord, &Survey)) -> Optio
         format!(
             "make {} pass. It uses the live ServiceAccount, Secrets and network rules, so apply \
              those without the seal stanza, and repeat this command",
-            check_id::TRIAL_SERVER
+            CheckId::TrialServer
         )
     } else if let Some(other) = findings
         .iter()
-        .find(|it| it.verdict.stops() && it.id != check_id::CONFIG_SEAL)
+        .find(|it| it.verdict.stops() && it.id != CheckId::ConfigSeal)
     {
         format!("fix {}", other.id)
     } else if !is_tried {
         format!(
             "repeat this command with --trial, until {} passes",
-            check_id::TRIAL_SERVER
+            CheckId::TrialServer
         )
     } else {
         return None;

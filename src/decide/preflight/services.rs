@@ -7,7 +7,7 @@ use crate::{
         safety::services::{CHECK, to_track},
     },
     model::{
-        check_id,
+        check::CheckId,
         fact::Fact,
         finding::Finding,
         server_config::Server,
@@ -15,11 +15,6 @@ use crate::{
         survey::{Permission, Survey},
     },
 };
-
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    findings.push(selectors(preflight));
-    findings.push(not_ready_addresses(preflight.survey));
-}
 
 /// Whether the run can do without this permission, because it is used only to verify the Services.
 /// It is optional so that Roles printed by older baoctl releases, which lack it, keep working.
@@ -32,7 +27,7 @@ fn is_used(permission: &Permission) -> bool {
     permission.verb == "list" && matches!(&*permission.resource, "services" | "endpointslices")
 }
 
-fn selectors(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn selectors(preflight: &Preflight<'_>) -> Finding {
     let survey = preflight.survey;
     let services = match &survey.evidence.services {
         Fact::Known(services) => services,
@@ -110,8 +105,9 @@ fn missing_label(tracked: &TrackedService, service: &Service, server: &Server) -
     })
 }
 
-fn not_ready_addresses(survey: &Survey) -> Finding {
-    const ID: &str = check_id::SERVICE_NOT_READY_ADDRESSES;
+pub(super) fn not_ready_addresses(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::ServiceNotReadyAddresses;
+    let survey = preflight.survey;
     let Some(services) = survey.evidence.services.known() else {
         return Finding::skipped(ID, format!("the Services are unknown; see {CHECK}"));
     };

@@ -1,7 +1,7 @@
 //! Whether the Raft data survives the replacement of each pod.
 
 use crate::model::{
-    check_id,
+    check::CheckId,
     command::Command,
     finding::Finding,
     observation::Observation,
@@ -14,7 +14,7 @@ use super::{
     config::{evaluate_pending, unverified},
 };
 
-const ID: &str = check_id::WORKLOAD_STORAGE;
+const ID: CheckId = CheckId::WorkloadStorage;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     evaluate_pending(preflight, ID, |servers| {

@@ -22,12 +22,13 @@ use crate::{
     decide::{
         example::{Example, image, start},
         example_parts::certificate,
-        preflight::{CHECKS, Evidence, Preflight},
+        preflight::{Evidence, Preflight},
     },
     model::{
         action::Action,
         assessment::Assessment,
         blue_green::{BlueGreenPhase, BlueGreenStatus},
+        check::{CheckId, Scope},
         cluster::OperationLock,
         evidence::Evidence,
         fact::Fact,
@@ -173,7 +174,11 @@ fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
         .collect();
     assert!(stops.is_empty(), "{stops:?}");
     let mut ids: Vec<&str> = findings.iter().map(|finding| finding.id.as_str()).collect();
-    let mut listed: Vec<&str> = CHECKS.iter().map(|(id, _)| *id).collect();
+    let mut listed: Vec<&str> = CheckId::ALL
+        .iter()
+        .filter(|it| matches!(it.rules().scope, Scope::All | Scope::Operator))
+        .map(|it| it.as_str())
+        .collect();
     ids.sort_unstable();
     listed.sort_unstable();
     assert_eq!(ids, listed);

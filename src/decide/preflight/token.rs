@@ -4,7 +4,7 @@ use super::{Preflight, evaluate_fact, without_login};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
-        check_id,
+        check::CheckId,
         command::Command,
         fact::Fact,
         finding::Finding,
@@ -21,19 +21,8 @@ const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
 const CONFIGURATION: &str = "sys/storage/raft/configuration";
 const SNAPSHOT: &str = "sys/storage/raft/snapshot";
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let mut add = |id: &str, evaluate: &dyn Fn(&Preflight<'_>) -> Finding| {
-        findings.push(without_login(preflight, id).unwrap_or_else(|| evaluate(preflight)));
-    };
-    add(check_id::AUTH_LOGIN, &login);
-    add(check_id::AUTH_NOT_ROOT, &not_root);
-    add(check_id::AUTH_LIFETIME, &lifetime);
-    add(check_id::AUTH_CAPABILITIES, &capabilities);
-    add(check_id::AUTH_IDLE_ENTRY, &idle_entry);
-}
-
-fn login(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::AUTH_LOGIN;
+pub(super) fn login(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::AuthLogin;
     const FAILED: &str = "baoctl cannot log in to OpenBao";
     let finding = match (&preflight.survey.login, &preflight.survey.login_failure) {
         (Fact::Known(login), None) if login.is_opaque() => {
@@ -76,8 +65,8 @@ fn login(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-fn not_root(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::AUTH_NOT_ROOT;
+pub(super) fn not_root(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::AuthNotRoot;
     evaluate_fact(ID, "the token", &preflight.survey.login, |login| {
         if login.is_root() {
             let source = &login.source;
@@ -92,8 +81,8 @@ fn not_root(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-fn capabilities(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::AUTH_CAPABILITIES;
+pub(super) fn capabilities(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::AuthCapabilities;
     let what = "the token's capabilities";
     evaluate_fact(ID, what, &preflight.survey.login, |login| {
         if login.is_root() {
@@ -172,8 +161,8 @@ fn grants(login: &Login, need: &PathNeed) -> Option<bool> {
 
 /// Checks that the token can commit a no-op Raft entry. On an idle cluster, nothing else shows that
 /// a restarted server replicates, so the run would wait for its first pod until it halts.
-fn idle_entry(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::AUTH_IDLE_ENTRY;
+pub(super) fn idle_entry(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::AuthIdleEntry;
     let what = "the result of the no-op write";
     evaluate_fact(ID, what, &preflight.survey.idle_entry, |can| {
         if *can {
@@ -198,8 +187,8 @@ fn idle_entry(preflight: &Preflight<'_>) -> Finding {
     })
 }
 
-fn lifetime(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::AUTH_LIFETIME;
+pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::AuthLifetime;
     evaluate_fact(
         ID,
         "the token's lifetime",

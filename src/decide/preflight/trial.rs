@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         change::Aspect,
-        check_id,
+        check::CheckId,
         fact::Fact,
         finding::Finding,
         names::PodName,
@@ -55,8 +55,8 @@ pub(crate) fn assignment(
     if proof != Proof::None {
         required_devices.clone_from(&devices.new);
     }
-    let is_waived = |id: &str| run.waivers.contains(&Waiver::IgnoreCheck(id.to_owned()));
-    if is_waived(check_id::CONFIG_AUDIT) {
+    let is_waived = |id: CheckId| run.waivers.contains(&Waiver::IgnoreCheck(id));
+    if is_waived(CheckId::ConfigAudit) {
         required_devices.clear();
     }
     Ok(Assignment {
@@ -71,7 +71,7 @@ pub(crate) fn assignment(
         required_devices,
         leaves_shamir: seal::type_change(preflight).is_some_and(|it| it.0 == SHAMIR),
         tolerates_dead_mounts: mounts::is_waived(run),
-        tolerates_untested: is_waived(check_id::CONFIG_UNTESTED),
+        tolerates_untested: is_waived(CheckId::ConfigUntested),
         proof,
     })
 }
@@ -155,5 +155,9 @@ pub(crate) fn pending(assignment: &Result<Assignment, &str>) -> Finding {
         Ok(it) => format!("the trial is a step of the plan, because {}", it.reason),
         Err(why) => (*why).to_owned(),
     };
-    Finding::skipped(check_id::TRIAL_SERVER, message)
+    Finding::skipped(CheckId::TrialServer, message)
+}
+
+pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+    pending(&assignment(preflight, Proof::None))
 }

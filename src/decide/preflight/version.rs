@@ -17,11 +17,12 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check_id,
+        check::CheckId,
         fact::Fact,
         finding::{Finding, Verdict},
         next_step::NextStep,
         one_way_limit::OneWayLimit,
+        record::RunRecord,
         remark,
         run_kind::TargetSource,
         version::Version,
@@ -32,96 +33,10 @@ use crate::{
 
 const NEWER_DATA: &str = "Use a newer baoctl, or pass newer facts with --version-data FILE";
 
-pub(super) fn check(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
-    let audit = super::audit::check(preflight);
-    let plugins = plugins::check(preflight);
-    let seal = seal::removed(preflight);
-    let data = &preflight.intent.versions;
-    let run = preflight.run;
-    let (from, to) = (&run.from, &run.target.version);
-    // Whether the run is a rollback to its original version. That is allowed unless an irreversible
-    // upgrade has already passed its point of no return.
-    let back = run.abandoned.is_some() && from == to;
-    findings.push(Finding::pass(
-        check_id::VERSION_SEMVER,
-        format!("{from} to {to}"),
-    ));
-    findings.push(image_tag(preflight, data));
-    findings.push(if to < from {
-        downgrade(preflight)
-    } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
-        Finding::fail(
-            check_id::VERSION_NO_DOWNGRADE,
-            format!(
-                "a {newest} server may have been the leader, after which a {to} server can no \
-                 longer become leader"
-            ),
-        )
-        .steps(after_point_of_no_return(preflight))
-    } else {
-        Finding::pass(
-            check_id::VERSION_NO_DOWNGRADE,
-            if back {
-                "the run rolls back to its original version"
-            } else if from == to {
-                remark::SAME_VERSION
-            } else {
-                "the target version is newer"
-            },
-        )
-    });
-    let bad_pair = match data.bad_pair(from, to) {
-        Some(why) => Finding::fail(check_id::VERSION_KNOWN_BAD_PAIR, why),
-        None if is_refused_by_operator(preflight) => Finding::warn(
-            check_id::VERSION_KNOWN_BAD_PAIR,
-            "the operator refuses this upgrade, so you cannot hand it over. Its reason, that \
-             standbys cannot forward requests across versions, is fixed in OpenBao 2.6.3",
-        ),
-        None => Finding::pass(check_id::VERSION_KNOWN_BAD_PAIR, "no known problem"),
-    };
-    let based_on_data = [
-        bad_pair,
-        on_a_guess(preflight, one_way(preflight)),
-        seal,
-        storage(preflight, data),
-        plugins,
-        audit,
-        behavior(preflight, data),
-        vulnerable(data, to, back),
-    ];
-    findings.extend(based_on_data.map(|it| Finding {
-        message: format!("{} ({data})", it.message),
-        ..it
-    }));
-    // Saturate, because a server can report any version number.
-    let steps = to.line().1.saturating_sub(from.line().1);
-    findings.push(if to.major() == from.major() && steps > 1 {
-        Finding::warn(
-            check_id::VERSION_SKIPPED_MINOR,
-            format!("the upgrade spans {steps} minor versions"),
-        )
-        .remedy("Read the upgrade notes of every version in between")
-    } else {
-        Finding::pass(check_id::VERSION_SKIPPED_MINOR, "none")
-    });
-    findings.push(if to.major() > from.major() {
-        Finding::warn(
-            check_id::VERSION_MAJOR,
-            format!(
-                "the major version changes from {} to {}",
-                from.major(),
-                to.major()
-            ),
-        )
-        .remedy("Read the upgrade notes")
-    } else {
-        Finding::pass(check_id::VERSION_MAJOR, "unchanged")
-    });
-}
-
 /// Warns about changes in behavior, except those of a type of mount that is known to be unused.
-fn behavior(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
-    const ID: &str = check_id::VERSION_BEHAVIOR;
+pub(super) fn behavior(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::VersionBehavior;
+    let data = &preflight.intent.versions;
     let backends = preflight.survey.backends.as_ref().and_then(Fact::known);
     let all = backends.filter(|it| it.is_complete());
     let may_use =
@@ -140,8 +55,10 @@ fn behavior(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
 
 /// Warns about known vulnerabilities in the target. A rollback passes, but its message still lists
 /// the missing fixes.
-fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
-    const ID: &str = check_id::VERSION_VULNERABLE;
+pub(super) fn vulnerable(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::VersionVulnerable;
+    let data = &preflight.intent.versions;
+    let to = &preflight.run.target.version;
     let (message, remedy) = match missing_fixes(data, to) {
         Some(message) => {
             let fixed = data.first_fixed(to).map(ToString::to_string);
@@ -160,7 +77,7 @@ fn vulnerable(data: &VersionData, to: &Version, is_rollback: bool) -> Finding {
             NEWER_DATA.to_owned(),
         ),
     };
-    if is_rollback {
+    if is_rollback(preflight.run) {
         return Finding::pass(ID, message);
     }
     let ids = Some(data.advisories(to)).filter(|ids| ids.len() > NAMED_ADVISORIES);
@@ -191,7 +108,7 @@ fn on_a_guess(preflight: &Preflight<'_>, finding: Finding) -> Finding {
         "the data's version was not read, and if it is still {from}, the upgrade to {to} is \
          irreversible"
     );
-    Finding::fail(&finding.id, message).remedy(format!(
+    Finding::fail(finding.id, message).remedy(format!(
         "Return to the template that last served. If that has {to}, pass --accept-one-way={} \
          --allow-no-snapshot",
         OneWayLimit::of(to)
@@ -199,7 +116,7 @@ fn on_a_guess(preflight: &Preflight<'_>, finding: Finding) -> Finding {
 }
 
 fn downgrade(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::VERSION_NO_DOWNGRADE;
+    const ID: CheckId = CheckId::VersionNoDowngrade;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     if is_guess(preflight) {
@@ -245,8 +162,9 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
     ))
 }
 
-fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
-    const ID: &str = check_id::VERSION_IMAGE_TAG;
+pub(super) fn image_tag(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::VersionImageTag;
+    let data = &preflight.intent.versions;
     let run = preflight.run;
     let (to, image) = (&run.target.version, &run.target.image);
     let discontinued = |image: &str| {
@@ -303,8 +221,11 @@ fn image_tag(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
 ///
 /// The check therefore refuses to start such an upgrade. If the new version has already led, it
 /// refuses a rollback, and only warns about finishing the upgrade.
-fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Option<Finding> {
-    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+pub(super) fn added_irreversible_step(
+    preflight: &Preflight<'_>,
+    data: &VersionData,
+) -> Option<Finding> {
+    const ID: CheckId = CheckId::VersionOneWayPair;
     let run = preflight.run;
     let (from, to) = (&run.from, &run.target.version);
     let is_added = |older: &Version, newer: &Version| {
@@ -343,10 +264,9 @@ fn added_irreversible_step(preflight: &Preflight<'_>, data: &VersionData) -> Opt
 
 /// The finding of an upgrade that needs consent. `what` describes its risk.
 fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: &str) -> Finding {
-    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+    const ID: CheckId = CheckId::VersionOneWayPair;
     let to = &preflight.run.target.version;
-    let is_accepted = preflight.run.waivers.contains(&Waiver::AcceptOneWay)
-        || preflight.intent.waives(&Waiver::AcceptOneWay);
+    let is_accepted = preflight.waives(&Waiver::AcceptOneWay);
     if is_accepted {
         return Finding::warn(ID, format!("{what}; {} this", remark::ACCEPTED));
     }
@@ -364,7 +284,7 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
 }
 
 fn one_way(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::VERSION_ONE_WAY_PAIR;
+    const ID: CheckId = CheckId::VersionOneWayPair;
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
     let (data, limit) = (&preflight.intent.versions, preflight.intent.one_way_limit);
     if let Some(finding) = added_irreversible_step(preflight, data) {
@@ -436,39 +356,14 @@ fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
     )
 }
 
-/// Whether `--ignore-check` cannot waive this finding, because the check has its own flag or the
-/// run cannot safely continue at all.
-pub(super) fn is_not_waived_by_id(
-    preflight: &Preflight<'_>,
-    data: &VersionData,
-    finding: &Finding,
-) -> bool {
-    match finding.id.as_str() {
-        check_id::VERSION_ONE_WAY_PAIR => {
-            irreversible::needs_consent(data, preflight.run, &preflight.survey.observed)
-                || added_irreversible_step(preflight, data).is_some()
-        }
-        check_id::VERSION_NO_DOWNGRADE => {
-            let to = &preflight.run.target.version;
-            irreversible::shut_by(to, preflight.run, &preflight.survey.observed).is_some()
-        }
-        check_id::WORKLOAD_STORAGE => super::without_raft::storage(preflight).is_some(),
-        // If a resumed run cannot tell which claims are its own, it could delete the wrong ones.
-        check_id::COLOURS_VOLUMES => preflight.resuming && finding.verdict == Verdict::Unknown,
-        check_id::BACKUP_SNAPSHOT | check_id::CLUSTER_PAUSED_BY | check_id::CLUSTER_MIGRATION => {
-            true
-        }
-        _ => false,
-    }
-}
-
 fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
     let (run, cluster) = (preflight.run, preflight.survey.observed.cluster.known());
     cluster.is_some_and(|it| rendering::is_refused(run, it))
 }
 
-fn storage(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
-    const ID: &str = check_id::VERSION_REMOVED_STORAGE;
+pub(super) fn storage(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::VersionRemovedStorage;
+    let data = &preflight.intent.versions;
     let to = &preflight.run.target.version;
     let removed = data.removed(Feature::Storage, &preflight.run.from, to);
     if removed.is_empty() {
@@ -489,4 +384,102 @@ fn storage(preflight: &Preflight<'_>, data: &VersionData) -> Finding {
             None => Finding::skipped(ID, "the storage type is unknown; see workload.storage"),
         }
     })
+}
+
+pub(super) fn semver(preflight: &Preflight<'_>) -> Finding {
+    let run = preflight.run;
+    let from = &run.from;
+    let to = &run.target.version;
+    Finding::pass(CheckId::VersionSemver, format!("{from} to {to}"))
+}
+
+pub(super) fn no_downgrade(preflight: &Preflight<'_>) -> Finding {
+    let run = preflight.run;
+    let from = &run.from;
+    let to = &run.target.version;
+    if to < from {
+        downgrade(preflight)
+    } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
+        Finding::fail(
+            CheckId::VersionNoDowngrade,
+            format!(
+                "a {newest} server may have been the leader, after which a {to} server can no \
+                 longer become leader"
+            ),
+        )
+        .steps(after_point_of_no_return(preflight))
+    } else {
+        Finding::pass(
+            CheckId::VersionNoDowngrade,
+            if is_rollback(run) {
+                "the run rolls back to its original version"
+            } else if from == to {
+                remark::SAME_VERSION
+            } else {
+                "the target version is newer"
+            },
+        )
+    }
+}
+
+pub(super) fn known_bad_pair(preflight: &Preflight<'_>) -> Finding {
+    let run = preflight.run;
+    match preflight
+        .intent
+        .versions
+        .bad_pair(&run.from, &run.target.version)
+    {
+        Some(why) => Finding::fail(CheckId::VersionKnownBadPair, why),
+        None if is_refused_by_operator(preflight) => Finding::warn(
+            CheckId::VersionKnownBadPair,
+            "the operator refuses this upgrade, so you cannot hand it over. Its reason, that \
+             standbys cannot forward requests across versions, is fixed in OpenBao 2.6.3",
+        ),
+        None => Finding::pass(CheckId::VersionKnownBadPair, "no known problem"),
+    }
+}
+
+pub(super) fn one_way_pair(preflight: &Preflight<'_>) -> Finding {
+    on_a_guess(preflight, one_way(preflight))
+}
+
+pub(super) fn skipped_minor(preflight: &Preflight<'_>) -> Finding {
+    let run = preflight.run;
+    let from = &run.from;
+    let to = &run.target.version;
+    // Saturate, because a server can report any version number.
+    let steps = to.line().1.saturating_sub(from.line().1);
+    if to.major() == from.major() && steps > 1 {
+        Finding::warn(
+            CheckId::VersionSkippedMinor,
+            format!("the upgrade spans {steps} minor versions"),
+        )
+        .remedy("Read the upgrade notes of every version in between")
+    } else {
+        Finding::pass(CheckId::VersionSkippedMinor, "none")
+    }
+}
+
+pub(super) fn major(preflight: &Preflight<'_>) -> Finding {
+    let run = preflight.run;
+    let from = &run.from;
+    let to = &run.target.version;
+    if to.major() > from.major() {
+        Finding::warn(
+            CheckId::VersionMajor,
+            format!(
+                "the major version changes from {} to {}",
+                from.major(),
+                to.major()
+            ),
+        )
+        .remedy("Read the upgrade notes")
+    } else {
+        Finding::pass(CheckId::VersionMajor, "unchanged")
+    }
+}
+
+/// Whether the run returns to its original version.
+fn is_rollback(run: &RunRecord) -> bool {
+    run.abandoned.is_some() && run.from == run.target.version
 }

@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         assessment::{Assessment, ProblemId},
-        check_id,
+        check::{CheckId, Excuse},
         command::Command,
         finding::{Finding, Verdict},
         next_step::NextStep,
@@ -17,65 +17,48 @@ use crate::{
     },
 };
 
-/// The checks that concern only a run of baoctl, in addition to `check_id::OF_RAFT`.
-const OF_A_RUN: &[&str] = &[
-    check_id::KUBE_PERMISSIONS,
-    check_id::KUBE_ADMISSION,
-    check_id::AUTH_LIFETIME,
-    check_id::AUTH_CAPABILITIES,
-    check_id::AUTH_IDLE_ENTRY,
-    check_id::BAO_STANDBY_READS,
-    check_id::BACKUP_SNAPSHOT,
-    check_id::BACKUP_SPACE,
-    check_id::WORKLOAD_DOWNTIME,
-    check_id::WORKLOAD_DISRUPTION_BUDGET,
-    check_id::CHART_STRATEGY,
-    check_id::CHART_BEHIND,
-];
-
 pub(super) fn storage<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
     storage_type::in_use(&preflight.survey.observed, servers(preflight))
 }
 
-pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings: &mut [Finding]) {
+pub(super) fn adapt(preflight: &Preflight<'_>, findings: &mut [Finding]) {
+    let assessment = preflight.assessment;
     let subject = &preflight.intent.subject;
     let Some(storage) = storage(preflight) else {
         return;
     };
     let (from, to) = (&preflight.run.from, &preflight.run.target.version);
     for finding in &mut *findings {
-        let id = finding.id.as_str();
+        let id = finding.id;
         *finding = match id {
             // The guide asks for these flags before it migrates.
             _ if preflight.intent.is_asked && !finding.missing_flags.is_empty() => continue,
             // Once the manifests are applied, any restart makes the upgrade.
-            check_id::VERSION_ONE_WAY_PAIR | check_id::CHART_STRATEGY
-                if subject.has_manifests() =>
-            {
+            CheckId::VersionOneWayPair | CheckId::ChartStrategy if subject.has_manifests() => {
                 continue;
             }
-            _ if OF_A_RUN.contains(&id) || check_id::OF_RAFT.contains(&id) => {
+            _ if id.is_excused_by(Excuse::OtherStorage) => {
                 Finding::skipped(id, format!("the servers use {storage} storage"))
             }
             // Neither the migration nor a plain restart needs a token. The guide's later upgrade does.
-            check_id::AUTH_LOGIN | check_id::AUTH_NOT_ROOT | check_id::BAO_STANDBY_FORWARDS
+            CheckId::AuthLogin | CheckId::AuthNotRoot | CheckId::BaoStandbyForwards
                 if finding.verdict.stops() && !preflight.intent.is_asked =>
             {
                 Finding::skipped(id, &finding.message)
             }
-            check_id::VERSION_ONE_WAY_PAIR if is_one_way(from, to) => Finding::warn(
+            CheckId::VersionOneWayPair if is_one_way(from, to) => Finding::warn(
                 id,
                 format!(
                     "the upgrade is irreversible once a {to} server becomes active, because no \
                      {from} server can after that"
                 ),
             ),
-            check_id::VERSION_NO_DOWNGRADE if finding.verdict.stops() => {
+            CheckId::VersionNoDowngrade if finding.verdict.stops() => {
                 Finding::fail(id, &finding.message).remedy(
                     "An older version needs a backup of the storage from before the upgrade",
                 )
             }
-            check_id::BAO_AUTO_UNSEAL if finding.verdict == Verdict::Fail => {
+            CheckId::BaoAutoUnseal if finding.verdict == Verdict::Fail => {
                 Finding::warn(id, &finding.message)
             }
             _ => continue,
@@ -83,10 +66,10 @@ pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings
     }
     let is_safe = findings
         .iter()
-        .all(|it| it.verdict != Verdict::Fail || it.id == check_id::WORKLOAD_STORAGE);
-    let forbids_restart = |it: &Finding| match it.id.as_str() {
+        .all(|it| it.verdict != Verdict::Fail || it.id == CheckId::WorkloadStorage);
+    let forbids_restart = |it: &Finding| match it.id {
         // That check assumes Raft, so only what it could not read counts.
-        check_id::WORKLOAD_STORAGE => it.verdict == Verdict::Unknown,
+        CheckId::WorkloadStorage => it.verdict == Verdict::Unknown,
         _ => {
             it.verdict.stops()
                 && (preflight.run.cures.is_empty() || !super::cure::excuses(preflight, it))
@@ -103,7 +86,7 @@ pub(super) fn adapt(preflight: &Preflight<'_>, assessment: &Assessment, findings
     };
     if let Some(finding) = findings
         .iter_mut()
-        .find(|it| it.id == check_id::WORKLOAD_STORAGE)
+        .find(|it| it.id == CheckId::WorkloadStorage)
     {
         *finding = unsupported(
             preflight,
@@ -140,7 +123,7 @@ fn unsupported(
     is_safe: bool,
     restart: Vec<NextStep>,
 ) -> Finding {
-    const ID: &str = check_id::WORKLOAD_STORAGE;
+    const ID: CheckId = CheckId::WorkloadStorage;
     if let Some(change) = assessment
         .problems
         .iter()
@@ -202,7 +185,7 @@ fn unsupported(
 /// The finding that offers a plain restart, if there is one.
 pub(crate) fn restart_offer(findings: &[Finding]) -> Option<&Finding> {
     findings.iter().find(|it| {
-        it.id == check_id::WORKLOAD_STORAGE && it.next_steps.iter().any(NextStep::may_stop_pods)
+        it.id == CheckId::WorkloadStorage && it.next_steps.iter().any(NextStep::may_stop_pods)
     })
 }
 
@@ -212,5 +195,5 @@ pub(crate) fn withdrawn_offer(findings: &[Finding], tried: &[Finding]) -> Option
     tried
         .iter()
         .any(|it| it.verdict.stops())
-        .then(|| Finding::new(&offer.id, offer.verdict, &offer.message))
+        .then(|| Finding::new(offer.id, offer.verdict, &offer.message))
 }

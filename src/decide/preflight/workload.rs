@@ -1,10 +1,10 @@
 //! Checks of the StatefulSets.
 
-use super::{Preflight, Problems, disruption_budget, evaluate_fact, if_applicable, print_role};
+use super::{Preflight, Problems, disruption_budget, evaluate_fact, print_role};
 use crate::{
     decide::{run_choice::declared, safety::gates, steps::chart_partition},
     model::{
-        check_id,
+        check::CheckId,
         fact::Fact,
         finding::{Finding, Verdict},
         kube_node::KubeNode,
@@ -17,66 +17,8 @@ use crate::{
     },
 };
 
-pub(super) fn check(preflight: &Preflight<'_>, problems: &Problems, findings: &mut Vec<Finding>) {
-    let observed = &preflight.survey.observed;
-    let voters = &observed.voters;
-    let mut ask = |id: &str, question: &dyn Fn(&Preflight<'_>, &Workload) -> Finding| {
-        findings.push(if_applicable(preflight, id, || {
-            evaluate_fact(id, "the StatefulSet", voters, |it| question(preflight, it))
-        }));
-    };
-    ask(check_id::WORKLOAD_STATEFULSET, &shape);
-    ask(check_id::WORKLOAD_REPLICAS_READY, &|preflight, workload| {
-        replicas_ready(preflight, problems, workload)
-    });
-    ask(check_id::WORKLOAD_REVISIONS_CLEAN, &revisions_clean);
-    ask(check_id::WORKLOAD_TERMINATION_GRACE, &grace);
-    ask(check_id::WORKLOAD_DOWNTIME, &|preflight, workload| {
-        let allowed = preflight.intent.waives(&Waiver::AllowDowntime)
-            || preflight.run.waivers.contains(&Waiver::AllowDowntime);
-        match (workload.replicas, allowed) {
-            // Blue/green needs no downtime at any size, because green takes over before blue is
-            // removed.
-            _ if preflight.run.kind().changes_membership() => {
-                Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available")
-            }
-            (1, false) => Finding::fail(
-                check_id::WORKLOAD_DOWNTIME,
-                "the cluster has only one voter, so it is unavailable while that voter restarts",
-            )
-            .remedy("Pass --allow-downtime to accept the downtime")
-            .needs("--allow-downtime"),
-            (1, true) => Finding::warn(
-                check_id::WORKLOAD_DOWNTIME,
-                format!(
-                    "the cluster has only one voter; {} the downtime",
-                    remark::ACCEPTED
-                ),
-            ),
-            (2, false) => Finding::fail(
-                check_id::WORKLOAD_DOWNTIME,
-                "the cluster has only two voters and quorum requires both, so it is unavailable \
-                 while each restarts",
-            )
-            .remedy("Pass --allow-downtime, or scale the cluster to three replicas first")
-            .needs("--allow-downtime"),
-            (2, true) => Finding::warn(
-                check_id::WORKLOAD_DOWNTIME,
-                format!(
-                    "the cluster has only two voters; {} the downtime",
-                    remark::ACCEPTED
-                ),
-            ),
-            _ => Finding::pass(check_id::WORKLOAD_DOWNTIME, "the cluster stays available"),
-        }
-    });
-    findings.push(node_drain(preflight));
-    findings.push(volumes(preflight, problems));
-    findings.push(disruption_budget::check(preflight));
-}
-
-fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = check_id::WORKLOAD_STATEFULSET;
+pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+    const ID: CheckId = CheckId::WorkloadStatefulset;
     if workload.image.is_none() {
         return Finding::fail(
             ID,
@@ -182,8 +124,9 @@ fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     }
 }
 
-fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Workload) -> Finding {
-    const ID: &str = check_id::WORKLOAD_REPLICAS_READY;
+pub(super) fn replicas_ready(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+    const ID: CheckId = CheckId::WorkloadReplicasReady;
+    let problems = &Problems::new(preflight);
     let read = preflight.survey.observed.workload(Pool::ReadReplicas);
     let mut waiting = Vec::new();
     let mut total = 0;
@@ -230,8 +173,8 @@ fn replicas_ready(preflight: &Preflight<'_>, problems: &Problems, workload: &Wor
     }
 }
 
-fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = check_id::WORKLOAD_REVISIONS_CLEAN;
+pub(super) fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+    const ID: CheckId = CheckId::WorkloadRevisionsClean;
     if preflight.resuming || preflight.intent.take_over {
         return Finding::skipped(
             ID,
@@ -271,8 +214,8 @@ fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     }
 }
 
-fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
-    const ID: &str = check_id::WORKLOAD_TERMINATION_GRACE;
+pub(super) fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
+    const ID: CheckId = CheckId::WorkloadTerminationGrace;
     // A server that has stepped down can take 10 s to exit after SIGTERM (`docs/facts/openbao.md`
     // O6). baoctl waits that long after a step-down before it replaces the pod, so a short grace
     // period is only a warning.
@@ -293,8 +236,8 @@ fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {
 /// Checks for evictions, and for nodes that are cordoned or not Ready. A drain would remove pods at
 /// the same time as the run, and a pod whose volume is bound to a cordoned node cannot be
 /// rescheduled.
-fn node_drain(preflight: &Preflight<'_>) -> Finding {
-    const ID: &str = check_id::WORKLOAD_NODE_DRAIN;
+pub(super) fn node_drain(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::WorkloadNodeDrain;
     let survey = preflight.survey;
     let voters = &survey.observed.voters;
     evaluate_fact(ID, "the StatefulSet", voters, |workload| {
@@ -354,8 +297,9 @@ fn node_drain(preflight: &Preflight<'_>) -> Finding {
 
 /// Checks that each pod's PersistentVolumeClaim is bound and outlives the pod. A claim that was
 /// deleted while its pod runs disappears with the pod, so the replacement pod starts without data.
-fn volumes(preflight: &Preflight<'_>, problems: &Problems) -> Finding {
-    const ID: &str = check_id::WORKLOAD_VOLUMES;
+pub(super) fn volumes(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::WorkloadVolumes;
+    let problems = &Problems::new(preflight);
     let survey = preflight.survey;
     // The claims to check depend on the StatefulSet's pods.
     if let Fact::Unknown(why) = &survey.observed.voters {
@@ -445,4 +389,43 @@ fn is_the_only_copy(preflight: &Preflight<'_>) -> bool {
         let is_old = |pod| !gates::on_target(pod, voters, preflight.run, observed);
         voters.replicas == 1 && voters.pods.iter().any(is_old)
     })
+}
+
+pub(super) fn downtime(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+    let allowed = preflight.waives(&Waiver::AllowDowntime);
+    match (workload.replicas, allowed) {
+        // Blue/green needs no downtime at any size, because green takes over before blue is
+        // removed.
+        _ if preflight.run.kind().changes_membership() => {
+            Finding::pass(CheckId::WorkloadDowntime, "the cluster stays available")
+        }
+        (1, false) => Finding::fail(
+            CheckId::WorkloadDowntime,
+            "the cluster has only one voter, so it is unavailable while that voter restarts",
+        )
+        .remedy("Pass --allow-downtime to accept the downtime")
+        .needs("--allow-downtime"),
+        (1, true) => Finding::warn(
+            CheckId::WorkloadDowntime,
+            format!(
+                "the cluster has only one voter; {} the downtime",
+                remark::ACCEPTED
+            ),
+        ),
+        (2, false) => Finding::fail(
+            CheckId::WorkloadDowntime,
+            "the cluster has only two voters and quorum requires both, so it is unavailable while \
+             each restarts",
+        )
+        .remedy("Pass --allow-downtime, or scale the cluster to three replicas first")
+        .needs("--allow-downtime"),
+        (2, true) => Finding::warn(
+            CheckId::WorkloadDowntime,
+            format!(
+                "the cluster has only two voters; {} the downtime",
+                remark::ACCEPTED
+            ),
+        ),
+        _ => Finding::pass(CheckId::WorkloadDowntime, "the cluster stays available"),
+    }
 }

@@ -4,8 +4,8 @@ use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
 use crate::{
     decide::facts::versions::is_one_way,
     model::{
-        check_id, next_step::NextStep, pause::PauseRequest, record::RunRecord, version::Version,
-        waiver::Waiver,
+        check::CheckId, next_step::NextStep, pause::PauseRequest, record::RunRecord,
+        version::Version, waiver::Waiver,
     },
 };
 
@@ -92,9 +92,7 @@ impl RunChoice {
                 Waiver::AcceptOneWay => is_covered,
                 Waiver::AllowNoSnapshot => is_covered || !is_irreversible,
                 // A check of a later release may also depend on the version.
-                Waiver::IgnoreCheck(id) => {
-                    check_id::is_known(id) && !check_id::OF_VERSION.contains(&id.as_str())
-                }
+                Waiver::IgnoreCheck(id) => id.is_known() && !id.is_of_version(),
                 Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
             });
         }

@@ -8,7 +8,7 @@ use super::{
 use crate::{
     decide::facts::versions::is_reversible,
     model::{
-        check_id, cluster::Cluster, command::Command, image, pause::PauseRequest,
+        check::CheckId, cluster::Cluster, command::Command, image, pause::PauseRequest,
         pending_spec::PendingSpec, version::Version, version_data::VersionData,
     },
 };
@@ -111,8 +111,7 @@ pub(crate) fn refuse_doubtful_spec(
     .hint("Revert that change, and run this command again")
     .run(
         "Or, once you have tried the change on another cluster",
-        Command::baoctl("resume", &cluster.reference)
-            .flag("--ignore-check", check_id::OPERATOR_SPEC),
+        Command::baoctl("resume", &cluster.reference).flag("--ignore-check", CheckId::OperatorSpec),
     ))
 }
 

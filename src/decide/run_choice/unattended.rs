@@ -17,7 +17,7 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check_id,
+        check::CheckId,
         cluster::Cluster,
         command::Command,
         fact::Fact,
@@ -296,7 +296,7 @@ impl Commit {
 pub(crate) fn sort_by_cause(findings: &mut [Finding], observed: &Observation) {
     let mut answers = observed.nodes.values().filter_map(|it| it.health.known());
     if answers.any(|it| it.sealed) {
-        findings.sort_by_key(|it| it.id != check_id::BAO_UNSEALED);
+        findings.sort_by_key(|it| it.id != CheckId::BaoUnsealed);
     }
 }
 

@@ -17,7 +17,7 @@ use crate::{
     model::{
         action::Action,
         blocker::Blocker,
-        check_id,
+        check::CheckId,
         fact::Fact,
         halt::{Halt, HaltReason, log_evidence},
         log_cause::LogCause,
@@ -222,11 +222,11 @@ fn version<'a>(world: &World<'a>, pod: &Pod) -> Option<&'a Version> {
 
 /// The ID of the preflight check for `disable_standby_reads`. With that setting, no standby can
 /// show that it could become leader.
-pub(crate) const STANDBY_READS_CHECK: &str = check_id::BAO_STANDBY_READS;
+pub(crate) const STANDBY_READS_CHECK: CheckId = CheckId::BaoStandbyReads;
 
 fn is_waived(run: &RunRecord) -> bool {
     let mut waivers = run.waivers.iter();
-    waivers.any(|waiver| matches!(waiver, Waiver::IgnoreCheck(id) if id == STANDBY_READS_CHECK))
+    waivers.any(|waiver| matches!(waiver, Waiver::IgnoreCheck(id) if *id == STANDBY_READS_CHECK))
 }
 
 pub(crate) fn unproven(world: &World<'_>, pod: &Pod) -> Option<Blocker> {

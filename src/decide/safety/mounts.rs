@@ -16,7 +16,7 @@ use crate::{
     },
     model::{
         backends::{Backend, Backends, MountState},
-        check_id,
+        check::CheckId,
         halt::{Halt, HaltReason, log_evidence},
         names::PodName,
         next_step::NextStep,
@@ -86,7 +86,7 @@ pub(crate) fn is_compared(mount: &Backend) -> bool {
 /// Whether the user waived the check for removed plugins, which turns a broken mount into a
 /// warning.
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
-    let waiver = Waiver::IgnoreCheck(check_id::VERSION_REMOVED_PLUGINS.to_owned());
+    let waiver = Waiver::IgnoreCheck(CheckId::VersionRemovedPlugins);
     run.waivers.contains(&waiver)
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::model::{
     action::{Action, Hold, ReleaseBy},
-    check_id,
+    check::CheckId,
     claim::MountedClaim,
     command::Command,
     names::{ClusterRef, PodName, Pool},
@@ -73,7 +73,7 @@ impl PodDeletion {
         let has_only_copy = run.target.replicas == 1
             && (observed.voters.known().iter().flat_map(|it| &it.pods))
                 .any(|it| pods.contains(&it.pod.name));
-        let waiver = Waiver::IgnoreCheck(check_id::WORKLOAD_VOLUMES.to_owned());
+        let waiver = Waiver::IgnoreCheck(CheckId::WorkloadVolumes);
         let claims = if has_only_copy && !run.waivers.contains(&waiver) {
             Claims::Required {
                 retired: Vec::new(),

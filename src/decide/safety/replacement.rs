@@ -6,7 +6,7 @@ use crate::{
     model::{
         action::{Action, Hold},
         change::Aspect,
-        check_id::WORKLOAD_REPLACEMENT as ID,
+        check::CheckId,
         command::Command,
         finding::{Finding, Verdict},
         names::{PodName, Pool},
@@ -19,6 +19,8 @@ use crate::{
         workload::Workload,
     },
 };
+
+const ID: CheckId = CheckId::WorkloadReplacement;
 
 const POD_SECURITY: &str = "violates PodSecurity";
 /// The errors for an object that a pod needs, and that a proposal can still create.
@@ -43,7 +45,7 @@ pub(crate) struct Situation {
 }
 
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
-    run.waivers.contains(&Waiver::IgnoreCheck(ID.to_owned()))
+    run.waivers.contains(&Waiver::IgnoreCheck(ID))
 }
 
 /// The pods that the run has yet to stop. One that is down counts only if it is among the `cures`, because it

@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         action::Action,
-        check_id,
+        check::CheckId,
         finding::Finding,
         halt_cause::HaltCause,
         node::NodeView,
@@ -51,12 +51,12 @@ pub(crate) fn is_tested_first(run: &RunRecord, observed: &Observation) -> bool {
 
 fn is_waived(run: &RunRecord) -> bool {
     run.waivers
-        .contains(&Waiver::IgnoreCheck(check_id::BAO_SEAL_SERVICE.to_owned()))
+        .contains(&Waiver::IgnoreCheck(CheckId::BaoSealService))
 }
 
 /// Refuses a run because the leader cannot use its seal.
 pub(crate) fn refusal(message: String) -> Finding {
-    const ID: &str = check_id::BAO_SEAL_SERVICE;
+    const ID: CheckId = CheckId::BaoSealService;
     Finding::fail(ID, message)
         .steps(HaltCause::Seal.remedy())
         .remedy(format!(

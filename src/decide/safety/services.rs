@@ -4,7 +4,7 @@ use crate::{
     decide::{facts::leadership, observed::history::History, world::World},
     model::{
         blocker::Blocker,
-        check_id,
+        check::CheckId,
         fact::Fact,
         names::Pool,
         observation::Observation,
@@ -18,7 +18,7 @@ use crate::{
 
 /// The ID of the preflight check for Service selectors. Ignoring it also turns off the checks in
 /// this file.
-pub(crate) const CHECK: &str = check_id::SERVICE_SELECTORS;
+pub(crate) const CHECK: CheckId = CheckId::ServiceSelectors;
 
 /// Labels that identify a single pod. A Service that selects by one of them is not tracked, because
 /// it does not follow the leader.
@@ -71,7 +71,7 @@ pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<Trac
 
 /// Whether a run has Services to verify.
 pub(crate) fn are_tracked(run: &RunRecord) -> bool {
-    !run.services.is_empty() && !run.waivers.contains(&Waiver::IgnoreCheck(CHECK.to_owned()))
+    !run.services.is_empty() && !run.waivers.contains(&Waiver::IgnoreCheck(CHECK))
 }
 
 fn last_read(history: &History) -> Result<&[Service], Blocker> {

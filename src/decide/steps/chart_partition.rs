@@ -13,7 +13,7 @@ use crate::{
     model::{
         action::{Action, Hold, ReleaseBy},
         chart_hold::ALL_PODS,
-        check_id,
+        check::CheckId,
         halt::{Halt, HaltReason},
         names::Pool,
         observation::Observation,
@@ -37,7 +37,7 @@ pub(crate) const fn applies(run: &RunRecord, set: &Workload) -> bool {
 pub(crate) fn is_written(run: &RunRecord, observed: &Observation) -> bool {
     let is_waived = || {
         run.waivers
-            .contains(&Waiver::IgnoreCheck(check_id::CHART_STRATEGY.to_owned()))
+            .contains(&Waiver::IgnoreCheck(CheckId::ChartStrategy))
     };
     observed.voters.known().is_some_and(|set| {
         applies(run, set) && (!run.is_restart() || set.withholds_template() || !is_waived())

@@ -82,10 +82,7 @@ fn a_run_halts_at_the_first_pod_that_a_service_cannot_select() {
     assert_eq!(halts_with(&mut world), None);
 
     let mut world = with_active_service();
-    world
-        .run
-        .waivers
-        .push(Waiver::IgnoreCheck(services::CHECK.to_owned()));
+    world.run.waivers.push(Waiver::IgnoreCheck(services::CHECK));
     world.cluster().run = Fact::Known(Some(world.run.clone()));
     assert_eq!(halts_with(&mut world), None);
 }
@@ -152,10 +149,7 @@ fn a_server_that_comes_back_without_data_is_reported_as_empty() {
 fn the_waiver_for_standby_reads_lets_the_run_pass_its_first_pod() {
     for (waivers, reason) in [
         (vec![], Some(HaltReason::CannotLead)),
-        (
-            vec![Waiver::IgnoreCheck("bao.standby-reads".to_owned())],
-            None,
-        ),
+        (vec![Waiver::IgnoreCheck("bao.standby-reads".into())], None),
     ] {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.run.waivers = waivers;

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use crate::model::{
     change::{Aspect, Change},
-    check_id::CONFIG_UNTESTED as ID,
+    check::CheckId,
     destination::Purpose,
     finding::Finding,
     trial::{Design, Outcome, Witness},
 };
+
+const ID: CheckId = CheckId::ConfigUntested;
 
 /// How many items a message names.
 const NAMED: usize = 5;

@@ -17,7 +17,7 @@ use super::{
     safety::{gates, irreversible},
 };
 use crate::model::{
-    check_id,
+    check::CheckId,
     observation::Observation,
     record::RunRecord,
     trial::{Reason, TrialMode},
@@ -27,7 +27,7 @@ use crate::model::{
 };
 
 pub(crate) fn waiver() -> Waiver {
-    Waiver::IgnoreCheck(check_id::TRIAL_SERVER.to_owned())
+    Waiver::IgnoreCheck(CheckId::TrialServer)
 }
 
 /// Whether the run would give a healthy cluster an image that no server has run. If a voter is already

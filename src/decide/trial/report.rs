@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::coverage::{self, listed};
 use crate::model::{
-    check_id,
+    check::CheckId,
     command::Command,
     destination::Purpose,
     finding::{Finding, Verdict},
@@ -16,7 +16,7 @@ use crate::model::{
     },
 };
 
-const ID: &str = check_id::TRIAL_SERVER;
+const ID: CheckId = CheckId::TrialServer;
 
 /// Describes a trial before it runs, with the programs that it starts or contacts.
 pub(crate) fn description(purpose: &str, design: &Design, reason: &Reason) -> String {
@@ -240,7 +240,7 @@ pub(crate) fn displaced(Displacement { pod, why }: &Displacement) -> Finding {
 
 /// Refuses audit devices whose fault would first show after a step-down.
 pub(crate) fn untried_devices(paths: &BTreeSet<String>) -> Finding {
-    const ID: &str = check_id::CONFIG_AUDIT;
+    const ID: CheckId = CheckId::ConfigAudit;
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
     let message = format!(
         "audit device {} is new and was not tried; a server that cannot create it cannot lead",
@@ -253,7 +253,7 @@ pub(crate) fn untried_devices(paths: &BTreeSet<String>) -> Finding {
 
 /// Skips the trial of a seal that is already refused. A transit service would create a mistyped key.
 pub(crate) fn after_refused_seal(findings: &[Finding]) -> Option<Finding> {
-    const SEAL: &str = check_id::CONFIG_SEAL;
+    const SEAL: CheckId = CheckId::ConfigSeal;
     let is_refused = findings
         .iter()
         .any(|it| it.id == SEAL && it.verdict.stops());
@@ -306,7 +306,7 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
                     Finding::fail(ID, message).remedy(format!(
                         "Give the new pods the plugins of those mounts. To continue without them, \
                          pass --ignore-check {}",
-                        check_id::VERSION_REMOVED_PLUGINS
+                        CheckId::VersionRemovedPlugins
                     ))
                 };
             }

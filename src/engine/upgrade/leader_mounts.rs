@@ -13,7 +13,7 @@ use crate::{
     engine::{Bao, Kube, stop::unless},
     model::{
         backends::{Backends, MountState},
-        check_id,
+        check::CheckId,
         observation::Observation,
         workload::Pod,
     },
@@ -114,7 +114,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             Err(why) => {
                 let why = format!(
                     "{why} (--ignore-check {} continues without them)",
-                    check_id::VERSION_REMOVED_PLUGINS
+                    CheckId::VersionRemovedPlugins
                 );
                 return timeouts::bounded(
                     Decision::unseen(WHAT, &why),

@@ -16,7 +16,7 @@ use crate::{
     engine::{Bao, Kube, stop::unless},
     model::{
         backends::{Backends, MountState},
-        check_id,
+        check::CheckId,
         halt::Halt,
         halt_cause::HaltCause,
         observation::Observation,
@@ -146,7 +146,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             }
             Err(error) if is_waived => format!("{what} were not checked: {error}"),
             Err(error) => {
-                let id = check_id::VERSION_REMOVED_PLUGINS;
+                let id = CheckId::VersionRemovedPlugins;
                 let why = format!("{error} (--ignore-check {id} continues without them)");
                 return Some(Decision::unseen(&what, &why));
             }

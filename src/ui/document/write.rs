@@ -146,7 +146,7 @@ mod tests {
             Document::UpgradePlan(Box::new(UpgradePlan::new(
                 ExitCode::Ok,
                 Some(plan()),
-                vec![Finding::warn("raft.autopilot", "unhealthy for 3 s")],
+                vec![Finding::warn("raft.autopilot".into(), "unhealthy for 3 s")],
             ))),
         ];
         for document in documents {

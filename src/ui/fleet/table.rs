@@ -239,7 +239,7 @@ mod tests {
             MemberReport {
                 state: MemberState::Blocked,
                 exit_code: ExitCode::PreflightFailed,
-                findings: vec![Finding::fail("raft.in-sync", message).remedy("Wait")],
+                findings: vec![Finding::fail("raft.in-sync".into(), message).remedy("Wait")],
                 ..MemberReport::pending(
                     ClusterId {
                         context: None,

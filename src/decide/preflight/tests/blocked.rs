@@ -115,7 +115,7 @@ fn waiving_a_cause_does_not_waive_or_hide_the_checks_that_it_blocks() {
         no_login(f, "denied");
         f.intent
             .waivers
-            .push(Waiver::IgnoreCheck("auth.login".to_owned()));
+            .push(Waiver::IgnoreCheck("auth.login".into()));
     });
     assert!(causes(&findings).contains(&("auth.capabilities", 0)));
 }

@@ -18,7 +18,7 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
     };
     let foreign = Healthy::new().finding("cluster.paused-by", |f| {
         f.world.cluster().pause_requested = asked("somebody");
-        f.intent.waivers = vec![Waiver::IgnoreCheck("cluster.paused-by".to_owned())];
+        f.intent.waivers = vec![Waiver::IgnoreCheck("cluster.paused-by".into())];
     });
     assert_eq!(foreign.verdict, Verdict::Fail);
     for word in ["somebody", "2026-", "new disks"] {
@@ -50,7 +50,7 @@ fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
     };
     assert_eq!(verdict(|_| ()), Verdict::Fail);
     let by_id = verdict(|f| {
-        f.run.waivers = vec![Waiver::IgnoreCheck("backup.snapshot".to_owned())];
+        f.run.waivers = vec![Waiver::IgnoreCheck("backup.snapshot".into())];
     });
     assert_eq!(by_id, Verdict::Fail);
     assert_eq!(
@@ -80,7 +80,7 @@ fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
     let remedy = refused.remedy.expect("a way on");
     assert!(remedy.contains("--accept-one-way"), "{remedy}");
     let by_id = finding(|f| {
-        f.intent.waivers = vec![Waiver::IgnoreCheck("version.one-way-pair".to_owned())];
+        f.intent.waivers = vec![Waiver::IgnoreCheck("version.one-way-pair".into())];
     });
     assert_eq!(by_id.verdict, Verdict::Fail);
     let mutations: [Mutation; 3] = [
@@ -114,7 +114,7 @@ fn a_resumed_run_does_not_trust_the_snapshot_path_in_the_run_record() {
     assert_eq!(verdict(|_| ()), Verdict::Fail);
     assert_eq!(
         verdict(|f| {
-            f.intent.waivers = vec![Waiver::IgnoreCheck("backup.snapshot".to_owned())];
+            f.intent.waivers = vec![Waiver::IgnoreCheck("backup.snapshot".into())];
         }),
         Verdict::Fail
     );

@@ -265,12 +265,12 @@ fn a_rollback_fails_once_a_leader_has_made_the_upgrade_irreversible() {
         f.run.from = "2.6.2".parse().expect("a version");
         f.run.target.version = f.run.from.clone();
         f.run.newest_active = Some("2.7.2".parse().expect("a version"));
-        f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".to_owned())];
+        f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".into())];
     });
     assert_eq!(same.verdict, Verdict::Fail, "whoever has led decides");
     let older = Healthy::new().finding("version.no-downgrade", |f| {
         f.run.target.version = "2.6.1".parse().expect("a version");
-        f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".to_owned())];
+        f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".into())];
     });
     assert_eq!(older.verdict, Verdict::Ignored, "no door is between them");
 }

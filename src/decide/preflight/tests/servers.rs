@@ -311,7 +311,7 @@ fn disabled_standby_reads_stop_a_new_upgrade() {
             (
                 |f| {
                     f.next(|config| config.standby_reads_disabled = true);
-                    f.intent.waivers = vec![Waiver::IgnoreCheck("bao.standby-reads".to_owned())];
+                    f.intent.waivers = vec![Waiver::IgnoreCheck("bao.standby-reads".into())];
                 },
                 Verdict::Ignored,
             ),

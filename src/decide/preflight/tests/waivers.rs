@@ -7,7 +7,7 @@ use crate::{
 };
 
 fn ignore(id: &str) -> Waiver {
-    Waiver::IgnoreCheck(id.to_owned())
+    Waiver::IgnoreCheck(id)
 }
 
 #[test]
