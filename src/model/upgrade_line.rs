@@ -125,7 +125,7 @@ impl<'a> UpgradeLine<'a> {
         let waived = self.waivers.iter().fold(command, |command, waiver| {
             match (waiver, self.one_way_limit) {
                 (Waiver::AcceptOneWay, Some(limit)) => command.arg(limit.flag()),
-                (Waiver::IgnoreCheck(id), _) if id != CheckId::TrialServer => {
+                (Waiver::IgnoreCheck(id), _) if *id != CheckId::TrialServer => {
                     command.flag("--ignore-check", id)
                 }
                 (flag, _) => command.arg(flag),

@@ -288,8 +288,8 @@ mod tests {
         let cause =
             Finding::unknown("auth.login".into(), "a root token").remedy("Use another token");
         let blocked = ["auth.not-root", "raft.no-strangers"].map(|id| Finding {
-            blocked_by: Some("auth.login".to_owned()),
-            ..Finding::unknown(id, "a root token")
+            blocked_by: Some("auth.login".into()),
+            ..Finding::unknown(CheckId::from(id), "a root token")
         });
         [cause].into_iter().chain(blocked).collect()
     }

@@ -153,7 +153,7 @@ impl Case {
 }
 
 fn check(finding: &Finding, warnings_fail: bool) -> Case {
-    let category = finding.id.split('.').next().unwrap_or_default();
+    let category = finding.id.category();
     Case {
         end: match finding.verdict {
             Verdict::Warn if warnings_fail => End::Failed("warn".to_owned()),
@@ -164,7 +164,7 @@ fn check(finding: &Finding, warnings_fail: bool) -> Case {
         },
         message: finding.message.clone(),
         advice: finding.remedy.clone().unwrap_or_default(),
-        ..Case::new(category, &finding.id)
+        ..Case::new(category, finding.id.as_str())
     }
 }
 

@@ -54,7 +54,7 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         let _ = writeln!(
             text,
             "\nWarning ({}): {}",
-            escaped(&finding.id),
+            escaped(finding.id.as_str()),
             escaped(&message)
         );
     }

@@ -223,7 +223,7 @@ impl<E: Environment> Guide<'_, E> {
     pub(super) fn show_warnings(&mut self, mut findings: Vec<Finding>) {
         findings.retain(|it| {
             it.verdict == Verdict::Pass
-                || !self.in_menu.contains(&it.id.as_str()) && !self.shown.contains(it)
+                || !self.in_menu.contains(&it.id) && !self.shown.contains(it)
         });
         self.show(&findings);
         self.shown.extend(findings);
@@ -254,7 +254,7 @@ impl<E: Environment> Guide<'_, E> {
 mod tests {
     use super::*;
 
-    fn questions(findings: &[Finding], asked: &[Question]) -> Result<Vec<Question>, Vec<String>> {
+    fn questions(findings: &[Finding], asked: &[Question]) -> Result<Vec<Question>, Vec<CheckId>> {
         match triage(findings, asked) {
             Ok(open) => Ok(open.into_iter().map(|(it, _)| it).collect()),
             Err(causes) => Err(causes.into_iter().map(|it| it.id).collect()),
@@ -262,7 +262,7 @@ mod tests {
     }
 
     fn needing(id: &str, flag: &str) -> Finding {
-        Finding::fail(id, "").needs(flag)
+        Finding::fail(id.into(), "").needs(flag)
     }
 
     #[test]
@@ -276,7 +276,7 @@ mod tests {
         let expected = vec![Question::Downtime, Question::Snapshot];
         assert_eq!(questions(&findings, &[]), Ok(expected));
         let refused = questions(&findings, &[Question::Snapshot]);
-        assert_eq!(refused, Err(vec!["backup.snapshot".to_owned()]));
+        assert_eq!(refused, Err(vec![CheckId::BackupSnapshot]));
     }
 
     #[test]

@@ -186,7 +186,9 @@ impl<E: Environment> Guide<'_, E> {
             let is_wanted = match declared.without_vendor_suffix().cmp(from?) {
                 Ordering::Greater => true,
                 Ordering::Equal => false,
-                Ordering::Less => waived.iter().any(|it| it == CheckId::VersionNoDowngrade),
+                Ordering::Less => waived
+                    .iter()
+                    .any(|it| it == CheckId::VersionNoDowngrade.as_str()),
             };
             is_wanted.then(|| {
                 self.user.say(&format!("It is already set to {declared}."));

@@ -45,9 +45,10 @@ use crate::{
     engine,
     error::Error,
     model::{
-        cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact, finding::Finding,
-        fleet::FleetStrategy, names::ClusterRef, observation::Observation, pause::PauseRequest,
-        trial::PassedTrial, version::Version, version_data::VersionData, waiver::Waiver,
+        check::CheckId, cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
+        finding::Finding, fleet::FleetStrategy, names::ClusterRef, observation::Observation,
+        pause::PauseRequest, trial::PassedTrial, version::Version, version_data::VersionData,
+        waiver::Waiver,
     },
     ports::Freshness,
     ui::{Format, Screen, audience::Audience, prompt},
@@ -84,7 +85,7 @@ struct Guide<'a, E> {
     /// The pause that the cluster had at the start. Any other one stops the guide.
     known_pause: Option<PauseRequest>,
     /// The checks whose warning the menu of versions has given.
-    in_menu: &'static [&'static str],
+    in_menu: &'static [CheckId],
     /// The findings that the user has read.
     shown: Vec<Finding>,
     last_trial: Rc<RefCell<Option<PassedTrial>>>,
@@ -333,7 +334,7 @@ impl<E: Environment> Guide<'_, E> {
         self.shown.extend(
             findings
                 .into_iter()
-                .filter(|it| self.in_menu.contains(&it.id.as_str())),
+                .filter(|it| self.in_menu.contains(&it.id)),
         );
         let unchecked = Box::pin(self.withhold_token(&session)).await?;
         let (request, is_running) = (self.request()?, Cell::new(true));

@@ -143,8 +143,8 @@ mod tests {
         assert_eq!(refused(&format!("{line} raft.in-sync")), None);
         assert!(refused(&format!("{line} rafts")).is_some());
         let only = ["raft".to_owned(), "bao.tls".to_owned()];
-        assert!(is_selected("raft.in-sync", &only));
-        assert!(is_selected("bao.tls", &only));
-        assert!(!is_selected("bao.unsealed", &only));
+        assert!(is_selected("raft.in-sync".into(), &only));
+        assert!(is_selected("bao.tls".into(), &only));
+        assert!(!is_selected("bao.unsealed".into(), &only));
     }
 }

@@ -96,7 +96,7 @@ mod tests {
     #[test]
     fn the_error_reports_unreachable_servers_instead_of_the_login_check_they_block() {
         let hindered = Finding {
-            blocked_by: Some("bao.unsealed".to_owned()),
+            blocked_by: Some("bao.unsealed".into()),
             ..Finding::unknown("auth.login".into(), "no leader")
         };
         let cause = Finding::unknown("bao.unsealed".into(), "prod-0: pass --client-cert FILE");

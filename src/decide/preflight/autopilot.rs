@@ -129,7 +129,7 @@ pub(super) fn non_voter_list(preflight: &Preflight<'_>) -> Finding {
     let listed = &autopilot.non_voters;
     let losing: Vec<&str> = members
         .voters()
-        .map(|peer| peer.id)
+        .map(|peer| peer.id.as_str())
         .filter(|id| listed.iter().any(|listed| listed == id))
         .collect();
     if !losing.is_empty() {

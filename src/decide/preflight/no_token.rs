@@ -33,15 +33,3 @@ pub(super) fn finding(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding>
         _ => Finding::skipped(id, "this check requires a token"),
     })
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn every_check_that_needs_a_token_is_a_known_check() {
-        for id in NEEDS_ONE {
-            assert!(CHECKS.iter().any(|(known, _)| *known == id), "{id}");
-        }
-    }
-}

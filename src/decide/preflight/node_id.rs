@@ -31,7 +31,7 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     let peer = members
         .filter(|it| !it.assumed)
         .and_then(|it| it.peer(&server.pod));
-    let listed = peer.map(|peer| peer.id);
+    let listed = peer.map(|peer| peer.id.as_str());
     let running = server.running.as_ref();
     let now = running.and_then(|config| config.node_id.as_deref());
     let now_is_generated =

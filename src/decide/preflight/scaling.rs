@@ -407,8 +407,11 @@ mod tests {
             may_create_directory: false,
         };
         let unready = example.voters().pods.iter().filter(|it| !it.ready);
-        let fails = unready.count() > 0 && scaling.exemption(OF_MEMBERS[0]).is_none();
-        let others = Vec::from_iter(fails.then(|| Finding::fail(OF_MEMBERS[0], "not Ready")));
+        let fails =
+            unready.count() > 0 && scaling.exemption(CheckId::WorkloadReplicasReady).is_none();
+        let others = Vec::from_iter(
+            fails.then(|| Finding::fail(CheckId::WorkloadReplicasReady, "not Ready")),
+        );
         let finding = scaling.check(&others);
         let words: Vec<String> = finding
             .next_steps

@@ -22,7 +22,7 @@ use crate::{
     decide::{
         example::{Example, image, start},
         example_parts::certificate,
-        preflight::{Evidence, Preflight},
+        preflight::Preflight,
     },
     model::{
         action::Action,

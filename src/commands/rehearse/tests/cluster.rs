@@ -246,7 +246,7 @@ impl Cluster {
         let findings = self.preflight_findings(flags, manifests).into_iter();
         findings
             .filter(|it| it.verdict.stops())
-            .map(|it| it.id)
+            .map(|it| it.id.to_string())
             .collect()
     }
 

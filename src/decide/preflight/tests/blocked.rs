@@ -125,7 +125,7 @@ fn a_blocked_check_keeps_its_verdict_and_is_shown_if_its_cause_is_filtered_out()
     let mut findings = Healthy::new().findings(wrong_name);
     findings.retain(|finding| finding.id == "raft.in-sync");
     assert_eq!(findings[0].verdict, Verdict::Unknown);
-    assert_eq!(findings[0].blocked_by.as_deref(), Some("bao.unsealed"));
+    assert_eq!(findings[0].blocked_by, Some("bao.unsealed".into()));
     assert_eq!(causes(&findings), [("raft.in-sync", 0)]);
 }
 

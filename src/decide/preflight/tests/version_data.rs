@@ -93,7 +93,7 @@ fn an_irreversible_step_defined_only_in_a_user_file_cannot_be_waived() {
     let data = with_rows("irreversible: [{ since: 2.8.0, source: s }]");
     let waived = |from, to, led: Option<&str>| {
         let mut fine = upgrade(from, to);
-        fine.run.waivers = vec![Waiver::AcceptOneWay, Waiver::IgnoreCheck(ID)];
+        fine.run.waivers = vec![Waiver::AcceptOneWay, Waiver::IgnoreCheck(ID.into())];
         fine.run.newest_active = led.map(|it| it.parse().expect("a version"));
         checked(&fine, &data, ID).verdict
     };

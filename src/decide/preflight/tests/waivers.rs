@@ -7,7 +7,7 @@ use crate::{
 };
 
 fn ignore(id: &str) -> Waiver {
-    Waiver::IgnoreCheck(id)
+    Waiver::IgnoreCheck(id.into())
 }
 
 #[test]
