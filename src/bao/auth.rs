@@ -271,9 +271,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
         pod: &Pod,
     ) -> Result<Rc<Session>, PortError> {
         if self.is_withheld.get() {
-            return Err(PortError::NoAnswer(
-                "the token has not been checked yet".to_owned(),
-            ));
+            return Err(PortError::no_answer("the token has not been checked yet"));
         }
         let _turn = self.turn.lock().await;
         let current = self.current.borrow().clone();

@@ -12,7 +12,7 @@ use crate::{
         transport::{Chunks, Transport},
         wire::{Envelope, Errors, clean, parse},
     },
-    model::{http_status::HttpStatus, workload::Pod},
+    model::{explanation::Cause, workload::Pod},
     ports::PortError,
 };
 
@@ -71,7 +71,7 @@ impl Call {
         let body = body
             .map(serde_json::to_vec)
             .transpose()
-            .map_err(|error| PortError::Other(error.to_string()))?;
+            .map_err(|error| PortError::other(error.to_string()))?;
         Ok(Self {
             method: Method::POST,
             forwarded: true,
@@ -90,7 +90,7 @@ impl Call {
 
     /// Sets the JSON body.
     pub(super) fn with(self, body: &impl Serialize) -> Result<Self, PortError> {
-        let body = serde_json::to_vec(body).map_err(|error| PortError::Other(error.to_string()))?;
+        let body = serde_json::to_vec(body).map_err(|error| PortError::other(error.to_string()))?;
         Ok(Self {
             body: Some(Bytes::from(body)),
             ..self
@@ -197,7 +197,7 @@ pub(super) fn whole<U: DeserializeOwned>(response: &Response<Bytes>) -> Result<U
     if response.status() != StatusCode::OK {
         return Err(refusal(response.status(), response.body()));
     }
-    parse(response.body()).map_err(PortError::Other)
+    parse(response.body()).map_err(PortError::other)
 }
 
 /// Error messages that mean that the server is not active and changed nothing (O20).
@@ -227,7 +227,7 @@ pub(super) fn accepted(status: StatusCode, body: &[u8]) -> Result<(), PortError>
         return Ok(());
     }
     match refusal(status, body) {
-        PortError::Other(text) => Err(PortError::NoAnswer(text)),
+        PortError::Other(text) => Err(PortError::no_answer(text)),
         error => Err(error),
     }
 }
@@ -237,10 +237,11 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
     let errors = parse::<Errors>(body).ok();
     let text = errors.as_ref().map(Errors::text).unwrap_or_default();
     let says = |texts: &[&str]| errors.as_ref().is_some_and(|it| it.mentions(texts));
+    let code = status.as_u16();
     let described = if text.is_empty() {
-        HttpStatus(status.as_u16()).to_string()
+        format!("status {code}")
     } else {
-        format!("{}: {text}", HttpStatus(status.as_u16()))
+        format!("status {code}: {text}")
     };
     match status {
         _ if status.is_redirection() => not_active(),
@@ -249,9 +250,11 @@ pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
         StatusCode::NOT_FOUND => PortError::NotFound("the API path".to_owned()),
         StatusCode::TOO_MANY_REQUESTS => PortError::TooManyRequests(described),
         _ if status.is_client_error() => PortError::Invalid(described),
-        _ if status.is_server_error() && says(&LEADERSHIP_LOST) => PortError::NoAnswer(described),
+        _ if status.is_server_error() && says(&LEADERSHIP_LOST) => {
+            PortError::NoAnswer(Cause::Status(code).because(described))
+        }
         _ if status.is_server_error() && says(&NOT_ACTIVE) => not_active(),
-        _ => PortError::Other(clean(&described)),
+        _ => PortError::Other(Cause::Status(code).because(clean(&described))),
     }
 }
 
@@ -289,7 +292,7 @@ mod tests {
         }
         assert_eq!(
             refused(500, "leadership lost while committing log"),
-            PortError::NoAnswer("status 500: leadership lost while committing log".to_owned())
+            PortError::no_answer("status 500: leadership lost while committing log")
         );
         assert_eq!(
             refused(403, "1 error occurred:\n\t* permission denied\n\n"),
@@ -303,7 +306,7 @@ mod tests {
         assert!(matches!(refused(500, "disk full"), PortError::Other(_)));
         assert_eq!(
             refusal(StatusCode::BAD_GATEWAY, b"<html>"),
-            PortError::Other("status 502".to_owned())
+            PortError::other("status 502")
         );
     }
 }

@@ -156,9 +156,9 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                     ..health.into()
                 })
             }
-            (200, Err(why)) => Err(PortError::Other(why)),
+            (200, Err(why)) => Err(PortError::other(why)),
             (400, Err(_)) if answer.body().starts_with(b"Client sent an HTTP request") => {
-                Err(PortError::Other(ConnectionFailure::TlsRequired.to_string()))
+                Err(PortError::Other(ConnectionFailure::TlsRequired.into()))
             }
             _ => Err(refusal(answer.status(), answer.body())),
         }
@@ -187,7 +187,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             .await?;
         match (answer.status(), parse(answer.body())) {
             (StatusCode::OK, Ok(leader)) => Ok(leader),
-            (StatusCode::OK, Err(why)) => Err(PortError::Other(why)),
+            (StatusCode::OK, Err(why)) => Err(PortError::other(why)),
             _ => Err(leader_error(&answer)),
         }
     }
@@ -292,7 +292,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
         let mut health = match self.health(pod).await {
             // The server did not respond. A second request would only cost another connection
             // attempt.
-            Err(error @ PortError::NoAnswer(_)) => return NodeView::unknown(&error.to_string()),
+            Err(error @ PortError::NoAnswer(_)) => return NodeView::unknown(error),
             health => health,
         };
         if let Ok(health) = &mut health
@@ -463,7 +463,7 @@ fn leader_error(answer: &Response<Bytes>) -> PortError {
     match refusal(answer.status(), answer.body()) {
         PortError::Conflict { .. } => {
             let text = parse(answer.body()).map(|errors: Errors| errors.text());
-            PortError::Other(text.unwrap_or_else(|_| answer.status().to_string()))
+            PortError::other(text.unwrap_or_else(|_| answer.status().to_string()))
         }
         error => error,
     }

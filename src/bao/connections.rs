@@ -69,7 +69,7 @@ impl Connection {
     /// cause is a closed port or a missing client certificate.
     pub(super) fn into_error(mut self) -> Option<PortError> {
         let error = (&mut self.driver.0).now_or_never()?.ok()??;
-        ConnectionFailure::in_error(&error.to_string()).map(|_| error)
+        error.cause().connection_failure().map(|_| error)
     }
 
     /// Returns true if the connection is known to be closed.
@@ -282,7 +282,7 @@ mod tests {
     #[test]
     fn a_silent_dial_gets_no_wait_until_the_server_responds() {
         let (server, response) = oneshot::channel();
-        let connect = response.map(|_| Err(PortError::Other("refused".to_owned())));
+        let connect = response.map(|_| Err(PortError::other("refused")));
         let mut dial = Dialling::begin(Duration::ZERO, connect);
         assert_eq!(dial.finish().now_or_never(), None);
         assert_eq!(dial.patience(SILENT / 2), AGAIN);

@@ -122,7 +122,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             return Ok(SealTest::Passed);
         }
         match refusal(response.status(), response.body()) {
-            PortError::Other(why) => Ok(SealTest::Failed(why)),
+            PortError::Other(why) => Ok(SealTest::Failed(why.into())),
             error => Err(error),
         }
     }
@@ -135,8 +135,10 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// Names the seal as a possible cause of an incomplete snapshot. A server encrypts the checksums
     /// at the end of a snapshot, and can then only cut the download short.
     pub(super) fn with_seal_hint(&self, error: PortError) -> PortError {
-        let hint = |why, seal| {
-            format!("{why}; this also happens if the leader cannot encrypt with its {seal} seal")
+        let hint = |why: Explanation, seal| {
+            why.cause().because(format!(
+                "{why}; this also happens if the leader cannot encrypt with its {seal} seal"
+            ))
         };
         match (error, self.external_seal()) {
             (PortError::Other(why), Some(seal)) if why.contains("verification") => {

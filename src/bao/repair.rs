@@ -98,7 +98,7 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         }
         // Discard the parser's error, because it could quote the keys.
         let made: Initialized = serde_json::from_slice(response.body())
-            .map_err(|_| PortError::Other("cannot parse the response of sys/init".to_owned()))?;
+            .map_err(|_| PortError::other("cannot parse the response of sys/init"))?;
         for key in made
             .keys
             .into_iter()
@@ -193,7 +193,7 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
             let session = self.tokens.session(&self.caller, leader).await?;
             Call::put(path).request(Some(&session.token))?
         };
-        let unreadable = |error| PortError::Other(format!("cannot read the snapshot: {error}"));
+        let unreadable = |error| PortError::other(format!("cannot read the snapshot: {error}"));
         let size = file.metadata().map_err(unreadable)?.len();
         let file = Arc::new(file.try_clone().map_err(unreadable)?);
         let pieces = stream::iter(0..size.div_ceil(PIECE)).then(|number| {

@@ -137,7 +137,7 @@ impl Security {
         else {
             return Ok(None);
         };
-        let unusable = |error: rustls::Error| PortError::Other(error.to_string());
+        let unusable = |error: rustls::Error| PortError::other(error.to_string());
         let provider = ring::default_provider();
         let algorithms = provider.signature_verification_algorithms;
         let config = ClientConfig::builder_with_provider(Arc::new(provider))

@@ -72,7 +72,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         progress: &dyn Fn(u64),
     ) -> Result<Skeleton, PortError> {
         let invalid =
-            |error| PortError::Other(format!("the snapshot failed verification: {error}"));
+            |error| PortError::other(format!("the snapshot failed verification: {error}"));
         let mut chunks = self.open_snapshot(leader).await?;
         let mut verifier = Verifier::filtering();
         let (clock, mut bytes) = (self.tokens.clock(), 0);
@@ -86,7 +86,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         finish(verifier)
             .map_err(invalid)?
             .2
-            .map_err(PortError::Other)
+            .map_err(PortError::other)
     }
 }
 

@@ -83,7 +83,7 @@ impl Partial {
         let Some(written) = within_or(clock, CHUNK, written, |_| None).await else {
             let path = self.path.display();
             let seconds = CHUNK.as_secs();
-            return Err(PortError::Other(format!(
+            return Err(PortError::other(format!(
                 "cannot write {path}: the disk has not responded for {seconds} s"
             )));
         };
@@ -195,7 +195,7 @@ pub(super) async fn save(
 ) -> Result<SnapshotRecord, PortError> {
     let mut bytes = 0;
     let stalled = |why| {
-        Some(Err(PortError::NoAnswer(format!(
+        Some(Err(PortError::no_answer(format!(
             "the download stalled: {why}"
         ))))
     };
@@ -216,9 +216,9 @@ pub(super) async fn save(
     let verified = partial
         .verified(clock)
         .await
-        .map_err(|error| PortError::Other(format!("the snapshot failed verification: {error}")))?;
+        .map_err(|error| PortError::other(format!("the snapshot failed verification: {error}")))?;
     if verified.index < at_least {
-        return Err(PortError::Other(format!(
+        return Err(PortError::other(format!(
             "the snapshot ends at Raft index {}, but must reach at least {at_least}",
             verified.index
         )));
@@ -319,5 +319,5 @@ fn refuse_existing(file: &Path) -> Result<(), PortError> {
 }
 
 fn failed(path: &Path, error: &io::Error) -> PortError {
-    PortError::Other(format!("{}: {error}", path.display()))
+    PortError::other(format!("{}: {error}", path.display()))
 }

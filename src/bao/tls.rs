@@ -191,7 +191,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     async fn dial_pod(&self, pod: &Pod) -> Result<Connection, PortError> {
         let now = self.clock.monotonic();
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
-            return Err(PortError::NoAnswer(format!("waiting to reconnect: {why}")));
+            return Err(PortError::no_answer(format!("waiting to reconnect: {why}")));
         }
         let mut earlier = self.connections.take_dialling(&pod.pod);
         // A lost node must not slow down every observation.
@@ -225,9 +225,9 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                     "the connection timed out after {} s",
                     connections::LONGEST.as_secs()
                 );
-                self.connected(attempt, Err(PortError::NoAnswer(why)))
+                self.connected(attempt, Err(PortError::no_answer(why)))
             }
-            None => Err(PortError::NoAnswer(format!(
+            None => Err(PortError::no_answer(format!(
                 "the connection is slow, or the server hangs: still connecting after {:.1} s",
                 age.as_secs_f32()
             ))),
@@ -363,7 +363,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     ) -> Result<Response<Bytes>, PortError> {
         let (head, body) = response.into_parts();
         let too_long = || {
-            PortError::Other(format!(
+            PortError::other(format!(
                 "the response is larger than {LARGEST_ANSWER} bytes"
             ))
         };
@@ -377,7 +377,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                 if error.is::<LengthLimitError>() {
                     too_long()
                 } else {
-                    PortError::NoAnswer(clean(&chain(&*error)))
+                    PortError::no_answer(clean(&chain(&*error)))
                 }
             })?
             .to_bytes();
@@ -433,9 +433,7 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         pods: &[PodName],
     ) -> Result<ServerCertificate, PortError> {
         let Some(connector) = &self.connector else {
-            return Err(PortError::Other(
-                "the server's listener does not use TLS".to_owned(),
-            ));
+            return Err(PortError::other("the server's listener does not use TLS"));
         };
         // If all servers share one TLS name, do not check the pod names. The handshake has already
         // verified the shared name.
@@ -457,7 +455,7 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         self.connections.put(&pod.pod, connection);
         presented
             .and_then(|certificate| certificate::read(&certificate, pods, &self.names))
-            .ok_or_else(|| PortError::Other("cannot parse the server's certificate".to_owned()))
+            .ok_or_else(|| PortError::other("cannot parse the server's certificate"))
     }
 }
 
@@ -541,7 +539,18 @@ async fn next_chunk(download: Download) -> Option<(Result<Bytes, PortError>, Dow
 
 /// Maps the error of a broken connection to a port error.
 fn lost(error: &hyper::Error) -> PortError {
-    demands_certificate(error).unwrap_or_else(|| PortError::NoAnswer(clean(&chain(error))))
+    if let Some(demanded) = demands_certificate(error) {
+        return demanded;
+    }
+    let first: &(dyn Error + 'static) = error;
+    let mut kinds = std::iter::successors(Some(first), |it| (*it).source())
+        .filter_map(|it| it.downcast_ref().map(io::Error::kind));
+    let cause = if kinds.any(|it| it == io::ErrorKind::ConnectionRefused) {
+        Cause::Connection(ConnectionFailure::PortClosed)
+    } else {
+        Cause::Failed
+    };
+    PortError::NoAnswer(cause.because(clean(&chain(error))))
 }
 
 /// Formats an error with its causes, which hyper's own message omits.
@@ -586,10 +595,10 @@ async fn handshake<D: Dial>(
             let source = &reader.source;
             let trust = (reader.read)().await.map_err(|why| {
                 let (failure, why) = (ConnectionFailure::CaUnreadable, clean(&why));
-                PortError::Other(format!(
+                PortError::Other(failure.because(format!(
                     "{}; {failure} from {source}: {why}",
                     no_tls(&error)
-                ))
+                )))
             })?;
             if connector.add_trust(trust) {
                 tracing::warn!(
@@ -607,7 +616,7 @@ async fn handshake<D: Dial>(
                 }
             }
             let error = no_tls(&error);
-            return Err(PortError::Other(format!(
+            return Err(PortError::other(format!(
                 "{error}; the current CA in {source} does not verify it"
             )));
         }
@@ -659,7 +668,9 @@ fn no_tls(error: &io::Error) -> PortError {
             let way = match why {
                 CertificateError::Expired | CertificateError::ExpiredContext { .. } => {
                     let failure = ConnectionFailure::ExpiredCertificate;
-                    return PortError::Other(clean(&format!("{failure}: {error}")));
+                    return PortError::Other(
+                        failure.because(clean(&format!("{failure}: {error}"))),
+                    );
                 }
                 CertificateError::NotValidForName
                 | CertificateError::NotValidForNameContext { .. } => {
@@ -668,10 +679,10 @@ fn no_tls(error: &io::Error) -> PortError {
                 }
                 CertificateError::UnsupportedSignatureAlgorithmContext { .. }
                 | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => {
-                    return PortError::Other(format!(
+                    return PortError::Other(ALGORITHMS.because(format!(
                         "the server's certificate is signed with an unsupported algorithm; \
                          {ALGORITHMS}"
-                    ));
+                    )));
                 }
                 CertificateError::Other(other)
                     if other.to_string().contains("CaUsedAsEndEntity") =>
@@ -684,24 +695,25 @@ fn no_tls(error: &io::Error) -> PortError {
                 "{}: {error}",
                 ConnectionFailure::InvalidCertificate
             ));
-            PortError::Other(format!("{seen}{way}"))
+            PortError::Other(ConnectionFailure::InvalidCertificate.because(format!("{seen}{way}")))
         }
         // List all possible causes, because the server sends the same alert for each.
         Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)) => {
-            PortError::Other(format!(
+            PortError::Other(ConnectionFailure::HandshakeRefused.because(format!(
                 "{}: baoctl does not support post-quantum key exchange (add X25519 to the \
                  listener's tls_key_exchange_preferences), ML-DSA or P-521 certificates, or CBC \
                  cipher suites; the server's log shows which applies",
                 ConnectionFailure::HandshakeRefused
-            ))
+            )))
         }
         Some(rustls::Error::InvalidMessage(_)) => {
-            PortError::Other(clean(&format!("{}: {error}", ConnectionFailure::NoTls)))
+            let failure = ConnectionFailure::NoTls;
+            PortError::Other(failure.because(clean(&format!("{failure}: {error}"))))
         }
         _ if error.kind() == io::ErrorKind::ConnectionRefused => {
-            PortError::NoAnswer(clean(&error.to_string()))
+            PortError::NoAnswer(ConnectionFailure::PortClosed.because(clean(&error.to_string())))
         }
-        _ => PortError::NoAnswer(clean(&format!("the TLS handshake failed: {error}"))),
+        _ => PortError::no_answer(clean(&format!("the TLS handshake failed: {error}"))),
     }
 }
 
@@ -715,10 +727,9 @@ fn demands_certificate(error: &(dyn Error + 'static)) -> Option<PortError> {
             AlertDescription::CertificateRequired | AlertDescription::BadCertificate,
         )) = demanded
         {
-            return Some(PortError::Other(format!(
-                "{}; pass --client-cert FILE --client-key FILE",
-                ConnectionFailure::ClientCertificateRequired
-            )));
+            let failure = ConnectionFailure::ClientCertificateRequired;
+            let text = format!("{failure}; pass --client-cert FILE --client-key FILE");
+            return Some(PortError::Other(failure.because(text)));
         }
         next = cause.source();
     }
@@ -764,9 +775,9 @@ mod tests {
             not_after: at(1),
         };
         for why in [CertificateError::Expired, dated] {
-            let message = no_tls(&io::Error::other(rustls::Error::from(why))).to_string();
+            let error = no_tls(&io::Error::other(rustls::Error::from(why)));
             assert_eq!(
-                ConnectionFailure::in_error(&message),
+                error.cause().connection_failure(),
                 Some(ConnectionFailure::ExpiredCertificate)
             );
         }
@@ -775,11 +786,12 @@ mod tests {
     #[test]
     fn a_refused_handshake_names_the_post_quantum_settings() {
         let alert = rustls::Error::AlertReceived(AlertDescription::HandshakeFailure);
-        let message = clean(&no_tls(&io::Error::other(alert)).to_string());
+        let error = no_tls(&io::Error::other(alert));
+        let message = clean(&error.to_string());
         for cause in ["tls_key_exchange_preferences", "ML-DSA", "which applies"] {
             assert!(message.contains(cause), "{message}");
         }
-        let failure = ConnectionFailure::in_error(&message);
+        let failure = error.cause().connection_failure();
         assert!(failure.is_some_and(ConnectionFailure::is_permanent));
     }
 }

@@ -343,7 +343,7 @@ mod tests {
                 ExitCode::Unreachable,
             ),
             (
-                |it| it.observed.voters = Fact::Unknown("no".to_owned()),
+                |it| it.observed.voters = Fact::not_read("no"),
                 ExitCode::Unreachable,
             ),
         ];

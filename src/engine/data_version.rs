@@ -120,7 +120,7 @@ async fn scan(
         clock.sleep(POLL).await;
         match kube.helper(pod).await? {
             Some(HelperState::Succeeded(output)) => return Ok(output),
-            Some(HelperState::Failed(why)) => return Err(PortError::Other(why)),
+            Some(HelperState::Failed(why)) => return Err(PortError::other(why)),
             Some(HelperState::Pending(_) | HelperState::Running) => {}
             None => return Err(PortError::NotFound(format!("pod {}", pod.helper()))),
         }

@@ -81,7 +81,7 @@ async fn read_claims(
             Ok(Vec::new())
         }
         // Callers take `NoAnswer` to mean that the write may have been applied.
-        Err(error) if error.is_transient() => Err(PortError::Other(format!(
+        Err(error) if error.is_transient() => Err(PortError::other(format!(
             "cannot read the volume claims: {error}"
         ))),
         result => result,

@@ -16,6 +16,7 @@ use crate::{
     model::{
         blocker::Blocker,
         colour_parts::ColourParts,
+        explanation::Explanation,
         fact::Fact,
         names::{PodName, Pool},
         observation::Observation,
@@ -104,7 +105,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     let Ports { kube, nodes, clock } = ports;
     let cluster = match kube.cluster(freshness).await {
         Ok(cluster) => blue_green::named(ports, cluster).await,
-        Err(error) => return blind(clock, error.to_string()),
+        Err(error) => return blind(clock, error.into()),
     };
     let (voters, read_replicas, budget, active_jobs, colours, hook) = futures::join!(
         blue_green::voters(&kube, &cluster, freshness),
@@ -144,7 +145,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         hook: hook.into(),
         nodes: names.iter().cloned().zip(answers).collect(),
         candidates: BTreeMap::new(),
-        membership: Fact::Unknown("the servers do not agree on a leader".to_owned()),
+        membership: Fact::not_read("the servers do not agree on a leader"),
         budget: budget.as_ref().ok().cloned().flatten(),
         disruptions_allowed: budget.map(|it| it.map(|budget| budget.allowed)).into(),
         active_jobs: active_jobs.into(),
@@ -153,19 +154,19 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         read_voters_again(&kube, freshness, &mut observed).await;
     }
     if let Some(storage) = storage_type::other_than_raft(&observed) {
-        observed.membership = Fact::Unknown(format!("the servers use {storage} storage"));
+        observed.membership = Fact::not_read(format!("the servers use {storage} storage"));
         return observed;
     }
     let leader = cluster_ids::leader_for_token(&observed).cloned();
     if let (Err(why), Ok(_)) = (&leader, leadership::leader(&observed)) {
-        observed.membership = Fact::Unknown(why.clone());
+        observed.membership = Fact::not_read(why.clone());
     }
     if let Ok(leader) = leader {
         if known.steps_down == Some(&leader.pod.name) {
             // The leader still claims to lead, but a request for its Raft configuration would block
             // until it has stepped down (0.7 s on real servers). That would delay routing clients
             // to its successor.
-            observed.membership = Fact::Unknown("the leader was asked to step down".to_owned());
+            observed.membership = Fact::not_read("the leader was asked to step down");
             return observed;
         }
         // Include the names of missing pods, so that their Raft members are not mistaken for
@@ -252,7 +253,7 @@ pub(super) async fn candidates<K: Kube, B: BaoNodes, C: Clock>(
 }
 
 /// An observation in which everything is unknown, for the reason `why`.
-pub(super) fn blind<C: Clock>(clock: &C, why: String) -> Observation {
+pub(super) fn blind<C: Clock>(clock: &C, why: Explanation) -> Observation {
     Observation {
         at: clock.wall(),
         cluster: Fact::Unknown(why.clone()),

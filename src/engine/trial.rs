@@ -351,7 +351,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         let design = self.pod.design();
         let (began, mut failing_since) = (self.clock.monotonic(), None);
         loop {
-            let gone = || PortError::Other(format!("pod {} was deleted", design.pod));
+            let gone = || PortError::other(format!("pod {} was deleted", design.pod));
             let pod = self.request(self.pod.observe()).await?;
             let pod = pod.filter(|it| !it.terminating).ok_or_else(gone)?;
             // The container of an image without a shell ends at once.
@@ -448,7 +448,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             .request(async { Ok(self.server.view(pod).await) })
             .await?;
         if let Some(why) = view.health.unknown() {
-            return Err(PortError::Other(format!("cannot connect to its server: {why}")).into());
+            return Err(PortError::other(format!("cannot connect to its server: {why}")).into());
         }
         let began = self.clock.monotonic();
         let root = match within(self.clock, STAGE, self.server.initialize_empty(pod)).await {

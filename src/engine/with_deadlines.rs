@@ -131,7 +131,7 @@ impl<P: Checkpoints, C: Clock> Checkpoints for WithDeadlines<'_, P, C> {
         within_or(self.clock, self.api, self.port.review(permissions), |why| {
             permissions
                 .iter()
-                .map(|permission| (permission.clone(), Fact::Unknown(why.clone())))
+                .map(|permission| (permission.clone(), Fact::Unknown(why.as_str().into())))
                 .collect()
         })
         .await
@@ -253,7 +253,7 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
     async fn seal_status(&self, pod: &Pod) -> Result<SealStatus, PortError> {
         within_each_answer(self.clock, PROBE, Box::pin(self.port.seal_status(pod)))
             .await
-            .map_err(PortError::NoAnswer)?
+            .map_err(PortError::no_answer)?
     }
 
     forward! {
@@ -286,7 +286,7 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
 
     async fn probe(&self, pod: &Pod) -> NodeView {
         let view = within_each_answer(self.clock, PROBE, Box::pin(self.port.probe(pod))).await;
-        view.unwrap_or_else(|why| NodeView::unknown(&why))
+        view.unwrap_or_else(NodeView::unknown)
     }
 
     async fn snapshot(
@@ -307,12 +307,9 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
     }
 
     async fn certificate(&self, pod: &Pod, pods: &[PodName]) -> Fact<ServerCertificate> {
-        within_or(
-            self.clock,
-            NODE,
-            self.port.certificate(pod, pods),
-            Fact::Unknown,
-        )
+        within_or(self.clock, NODE, self.port.certificate(pod, pods), |why| {
+            Fact::Unknown(why.into())
+        })
         .await
     }
 

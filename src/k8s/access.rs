@@ -115,7 +115,7 @@ pub(super) async fn server(
                 .ok()
         })
         .map_or_else(
-            || Fact::Unknown("the response has no Date header".to_owned()),
+            || Fact::invalid("the response has no Date header"),
             |date| Fact::Known(date.as_second() - now.as_second()),
         );
     let status = answer.status();
@@ -126,7 +126,7 @@ pub(super) async fn server(
         .map_err(|error| port_error(what, error))?
         .to_bytes();
     let info: Info = serde_json::from_slice(&bytes).map_err(|_| {
-        PortError::Other(format!(
+        PortError::other(format!(
             "{what}: the response (status {status}) contains no version"
         ))
     })?;
@@ -228,7 +228,7 @@ impl<C: Clock + 'static> Kube<C> {
         // Drop the parser's message, which may quote the token.
         serde_json::from_str::<Answer<'_>>(text.expose_secret())
             .map(|answer| SecretString::from(answer.status.token))
-            .map_err(|_| PortError::Other(format!("{what}: the response contains no token")))
+            .map_err(|_| PortError::other(format!("{what}: the response contains no token")))
     }
 
     /// Returns the cluster's CA certificates as PEM.

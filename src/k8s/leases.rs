@@ -35,7 +35,7 @@ fn read(stored: &Stored) -> Result<Lease, PortError> {
                 .metadata
                 .resource_version
                 .clone()
-                .ok_or_else(|| PortError::Other("the lease has no resourceVersion".to_owned()))?,
+                .ok_or_else(|| PortError::other("the lease has no resourceVersion"))?,
         ),
     })
 }

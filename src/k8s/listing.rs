@@ -134,7 +134,7 @@ async fn each_object<K: Clone + Debug + DeserializeOwned>(
         match next {
             None => return Ok(()),
             next if next == params.continue_token => {
-                return Err(PortError::Other(format!(
+                return Err(PortError::other(format!(
                     "{what}: the API server returns the same page again"
                 )));
             }

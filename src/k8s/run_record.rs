@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use crate::{
     k8s::client::errors::clean,
     model::{
-        fact::Fact, names::is_name, pause::PauseRequest, record::RunRecord, repair::Repair,
-        sanitize::sanitized, waiver::Waiver,
+        explanation::Cause, fact::Fact, names::is_name, pause::PauseRequest, record::RunRecord,
+        repair::Repair, sanitize::sanitized, waiver::Waiver,
     },
     ports::PortError,
 };
@@ -35,7 +35,7 @@ pub(super) enum RunWrite<'a> {
 }
 
 pub(super) fn pause_text(request: &PauseRequest) -> Result<String, PortError> {
-    serde_json::to_string(request).map_err(|error| PortError::Other(error.to_string()))
+    serde_json::to_string(request).map_err(|error| PortError::other(error.to_string()))
 }
 
 /// The maximum length of a string in a run record. A record contains file names, so this is Linux's
@@ -50,7 +50,7 @@ pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
         v: u32,
     }
     if is_repair(text) {
-        return Fact::Unknown(Repair::UNFINISHED.to_owned());
+        return Fact::Unknown(Cause::UnfinishedRepair.because(Repair::UNFINISHED));
     }
     // The version is read first, because the fields of a newer format may not parse.
     let cause = match serde_json::from_str(text) {
@@ -64,7 +64,7 @@ pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
             Err(error) => format!("cannot be read: {}", clean(&error.to_string())),
         },
     };
-    Fact::Unknown(format!("annotation {} {cause}", RunRecord::ANNOTATION))
+    Fact::invalid(format!("annotation {} {cause}", RunRecord::ANNOTATION))
 }
 
 /// Whether the annotation holds the record of a repair instead of an upgrade.

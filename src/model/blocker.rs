@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     budget::DisruptionBudget,
+    explanation::Explanation,
     names::{PodName, Pool},
     node::UnsealKeys,
     verification::VerifyPhase,
@@ -142,7 +143,8 @@ pub enum Blocker {
         /// The name of the server's pod.
         pod: PodName,
         /// The error that the request returned.
-        why: String,
+        #[cfg_attr(test, schemars(with = "String"))]
+        why: Explanation,
     },
     /// A server is sealed.
     NodeSealed {

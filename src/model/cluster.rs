@@ -78,7 +78,7 @@ impl Cluster {
     }
 
     pub(crate) fn has_unfinished_repair(&self) -> bool {
-        self.run.unknown() == Some(Repair::UNFINISHED)
+        self.run.cause() == Some(Cause::UnfinishedRepair)
     }
 
     /// The tool that writes the pod template of a Helm chart cluster, if it is known.

@@ -1,14 +1,11 @@
 //! The known causes of a failed connection to an OpenBao server.
 
-use std::fmt;
+use super::explanation::{Cause, Explanation};
+use std::{borrow::Cow, fmt};
 
 /// A known cause of a failed connection.
-///
-/// An observation stores an error only as text, because adding a field for the cause to its public
-/// types would break library users. Each error message therefore includes the text of its cause,
-/// and [`Self::in_error`] finds the cause by searching for that text.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ConnectionFailure {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ConnectionFailure {
     /// The connection was refused by the pod itself, not by the API server or the kubelet.
     PortClosed,
     /// The certificate failed verification, and baoctl could not reread the CA. The CA that baoctl
@@ -25,27 +22,8 @@ pub(crate) enum ConnectionFailure {
 }
 
 impl ConnectionFailure {
-    /// All causes, in the order that they are matched. `CaUnreadable` must precede
-    /// the certificate failures, because its errors contain both texts.
-    const ALL: &[Self] = &[
-        Self::PortClosed,
-        Self::CaUnreadable,
-        Self::InvalidCertificate,
-        Self::ExpiredCertificate,
-        Self::UnsupportedAlgorithm,
-        Self::HandshakeRefused,
-        Self::NoTls,
-        Self::TlsRequired,
-        Self::ClientCertificateRequired,
-    ];
-
-    pub(crate) fn in_error(error: &str) -> Option<Self> {
-        let mut all = Self::ALL.iter().copied();
-        all.find(|failure| failure.is_in(error))
-    }
-
-    pub(crate) fn is_in(self, error: &str) -> bool {
-        error.contains(self.text())
+    pub(crate) fn because(self, text: impl Into<Cow<'static, str>>) -> Explanation {
+        Cause::Connection(self).because(text)
     }
 
     /// Returns true if the failure persists until the server's configuration or baoctl's flags
@@ -80,5 +58,11 @@ impl ConnectionFailure {
 impl fmt::Display for ConnectionFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.text())
+    }
+}
+
+impl From<ConnectionFailure> for Explanation {
+    fn from(failure: ConnectionFailure) -> Self {
+        failure.because(failure.text())
     }
 }

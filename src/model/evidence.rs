@@ -91,7 +91,7 @@ pub(crate) enum VolumeVersion {
 
 /// The fact that a skipped read leaves.
 pub(crate) fn unread<T>() -> Fact<T> {
-    Fact::Unknown("not read".to_owned())
+    Fact::not_read("not read")
 }
 
 impl Evidence {
@@ -157,7 +157,7 @@ pub(crate) enum TestRead {
     /// Two reads timed out, although the server kept reporting its health.
     Hung,
     /// The server returned this error, or the connection failed.
-    Failed(String),
+    Failed(Explanation),
 }
 
 impl TestRead {

@@ -1,6 +1,7 @@
 //! An observed value, or the reason why it could not be observed.
 
-use std::fmt;
+use super::explanation::{Cause, Explanation};
+use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
 
@@ -11,11 +12,29 @@ use serde::{Deserialize, Serialize};
 pub enum Fact<T> {
     /// The value was read.
     Known(T),
-    /// The value could not be read. The text is the reason, worded to fit into a longer message.
-    Unknown(String),
+    /// The value could not be read.
+    Unknown(Explanation),
 }
 
 impl<T> Fact<T> {
+    /// A value that baoctl has not tried to read, for this reason.
+    pub fn not_read(why: impl Into<Cow<'static, str>>) -> Self {
+        Self::Unknown(Cause::NotRead.because(why))
+    }
+
+    /// A value that baoctl cannot interpret, for this reason.
+    pub fn invalid(why: impl Into<Cow<'static, str>>) -> Self {
+        Self::Unknown(Cause::Invalid.because(why))
+    }
+
+    /// Why the value is unknown, if it is.
+    pub fn cause(&self) -> Option<Cause> {
+        match self {
+            Self::Known(_) => None,
+            Self::Unknown(why) => Some(why.cause()),
+        }
+    }
+
     /// The value, if it is known.
     pub fn known(&self) -> Option<&T> {
         match self {
@@ -24,7 +43,7 @@ impl<T> Fact<T> {
         }
     }
 
-    /// The reason why the value is unknown, if it is.
+    /// The text of that explanation, for a message.
     pub fn unknown(&self) -> Option<&str> {
         match self {
             Self::Known(_) => None,
@@ -49,11 +68,11 @@ impl<T> Fact<T> {
     }
 }
 
-impl<T, E: fmt::Display> From<Result<T, E>> for Fact<T> {
+impl<T, E: Into<Explanation>> From<Result<T, E>> for Fact<T> {
     fn from(result: Result<T, E>) -> Self {
         match result {
             Ok(value) => Self::Known(value),
-            Err(error) => Self::Unknown(error.to_string()),
+            Err(error) => Self::Unknown(error.into()),
         }
     }
 }

@@ -28,7 +28,7 @@ pub(crate) struct Inventory {
 impl Default for Inventory {
     fn default() -> Self {
         Self {
-            claims: Fact::Unknown("the claims were not read".to_owned()),
+            claims: Fact::not_read("the claims were not read"),
             unused: Vec::new(),
             volumes: BTreeMap::new(),
             helpers: Vec::new(),

@@ -3,7 +3,9 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{fact::Fact, version::Version};
+use super::{
+    connection_failure::ConnectionFailure, explanation::Explanation, fact::Fact, version::Version,
+};
 
 /// The responses of one server in one observation. The server answers both requests locally, and
 /// neither needs a token (`docs/facts/openbao.md` O13, O14).
@@ -17,12 +19,18 @@ pub struct NodeView {
 }
 
 impl NodeView {
+    /// Why baoctl cannot connect to the server, if that is known.
+    pub(crate) fn connection_failure(&self) -> Option<ConnectionFailure> {
+        self.health.cause()?.connection_failure()
+    }
+
     /// Creates a view in which both responses are unknown for the same reason.
     #[must_use]
-    pub fn unknown(why: &str) -> Self {
+    pub fn unknown(why: impl Into<Explanation>) -> Self {
+        let why = why.into();
         Self {
-            health: Fact::Unknown(why.to_owned()),
-            leader: Fact::Unknown(why.to_owned()),
+            health: Fact::Unknown(why.clone()),
+            leader: Fact::Unknown(why),
         }
     }
 

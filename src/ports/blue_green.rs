@@ -129,7 +129,7 @@ pub trait Colours {
         _text: &str,
         _mode: WriteMode,
     ) -> Result<(), PortError> {
-        Err(PortError::Other(format!(
+        Err(PortError::other(format!(
             "this adapter cannot update configmap {}",
             file.name
         )))
@@ -147,7 +147,7 @@ pub trait Colours {
     /// Sets both fields of the claim retention policy to `Retain`. Conditional on the
     /// resourceVersion of `workload`.
     async fn retain_volumes(&self, workload: &Workload, _mode: WriteMode) -> Result<(), PortError> {
-        Err(PortError::Other(format!(
+        Err(PortError::other(format!(
             "this adapter cannot change the claim retention policy of statefulset {}",
             workload.name
         )))

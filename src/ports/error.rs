@@ -1,6 +1,9 @@
 //! The error of a port call, and its conversion to the result of a dry run.
 
-use crate::model::survey::DryRun;
+use crate::model::{
+    explanation::{Cause, Explanation},
+    survey::DryRun,
+};
 
 /// The reason why a port call failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -38,16 +41,39 @@ pub enum PortError {
     Invalid(String),
     /// There was no response, or the connection broke. A write may still have been applied.
     #[error("no response: {0}")]
-    NoAnswer(String),
+    NoAnswer(Explanation),
     /// Anything else.
     #[error("{0}")]
-    Other(String),
+    Other(Explanation),
+}
+
+impl From<&PortError> for Explanation {
+    fn from(error: &PortError) -> Self {
+        error.cause().because(error.to_string())
+    }
+}
+
+impl From<PortError> for Explanation {
+    fn from(error: PortError) -> Self {
+        Self::from(&error)
+    }
 }
 
 impl PortError {
-    /// Whether `text` is a [`Self::Forbidden`] error. `Fact::Unknown` keeps only an error's text.
-    pub(crate) fn is_forbidden_text(text: &str) -> bool {
-        text.starts_with(&Self::Forbidden(String::new()).to_string())
+    pub fn no_answer(why: impl Into<Explanation>) -> Self {
+        Self::NoAnswer(why.into())
+    }
+
+    pub fn other(why: impl Into<Explanation>) -> Self {
+        Self::Other(why.into())
+    }
+
+    pub(crate) fn cause(&self) -> Cause {
+        match self {
+            Self::Forbidden(_) => Cause::Forbidden,
+            Self::NoAnswer(why) | Self::Other(why) => why.cause(),
+            _ => Cause::Failed,
+        }
     }
 
     /// Returns true if a retry may succeed: the server was busy or unreachable, the object changed

@@ -25,7 +25,7 @@ impl SendBy {
             .is_some_and(|latest| clock.monotonic() > latest)
         {
             let why = "the observation is too old, so baoctl observes the cluster again";
-            return Err(PortError::Other(why.to_owned()));
+            return Err(PortError::other(why.to_owned()));
         }
         Ok(())
     }

@@ -33,7 +33,7 @@ pub fn within<T, C: Clock>(
     limit: Duration,
     call: impl Future<Output = Result<T, PortError>>,
 ) -> impl Future<Output = Result<T, PortError>> {
-    let overdue = |why| Err(PortError::NoAnswer(why));
+    let overdue = |why| Err(PortError::no_answer(why));
     within_or(clock, limit, call, overdue)
 }
 

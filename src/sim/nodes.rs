@@ -40,13 +40,11 @@ impl WorldTransport {
             .ask_node(pod.pod.name.as_str(), &pod.pod.uid, request);
         match Answer::to(self.world.clone(), ticket).await {
             Reply::Whole(response) => Ok(response),
-            Reply::Broken(why) => Err(PortError::NoAnswer(format!("pod {}: {why}", pod.pod))),
+            Reply::Broken(why) => Err(PortError::no_answer(format!("pod {}: {why}", pod.pod))),
             Reply::Replaced => Err(PortError::Conflict {
                 what: format!("pod {}", pod.pod),
             }),
-            Reply::Watch(_) => Err(PortError::Other(
-                "unexpected response from a server".to_owned(),
-            )),
+            Reply::Watch(_) => Err(PortError::other("unexpected response from a server")),
         }
     }
 }

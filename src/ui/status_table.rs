@@ -6,6 +6,7 @@ use crate::model::{
     assessment::{Assessment, Problem, ProblemId},
     blue_green_run::Until,
     cluster_health::ClusterHealth,
+    explanation::Cause,
     last_result::LastResult,
     names::PodName,
     record::RunRecord,
@@ -161,7 +162,7 @@ fn facts(
         status
             .run_unreadable
             .as_ref()
-            .filter(|why| *why != Repair::UNFINISHED)
+            .filter(|why| why.cause() != Cause::UnfinishedRepair)
             .map(|why| format!("cannot read the run record: {why}")),
     );
     fact(

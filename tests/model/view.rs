@@ -232,7 +232,7 @@ impl Fixed {
                 Fact::Known(Some(i32::from(ready == usize::from(self.n))));
         }
         if baoctl::decide::facts::leadership::leader(&observed).is_err() {
-            observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+            observed.membership = Fact::not_read("no leader is agreed on");
         }
         observed
     }
@@ -323,10 +323,10 @@ impl Fixed {
             node_id: None,
         };
         let leader = if sealed {
-            Fact::Unknown("sealed".to_owned())
+            Fact::not_read("sealed")
         } else if active && state.stepping {
             // A server that is stepping down does not respond to leader queries (see `rules`).
-            Fact::Unknown("no answer".to_owned())
+            Fact::not_read("no answer")
         } else {
             let named = state.leader.map(|leader| {
                 if state.agreed || active {

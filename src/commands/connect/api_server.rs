@@ -110,7 +110,7 @@ mod tests {
             address: "https://10.0.0.1:6443".to_owned(),
             context: Some("eu".to_owned()),
         };
-        let refused = PortError::NoAnswer("connection refused".to_owned());
+        let refused = PortError::no_answer("connection refused");
         assert_eq!(
             server.unread(refused).body().message,
             "no response from the API server https://10.0.0.1:6443 (context eu): connection \
@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn only_a_name_that_does_not_resolve_gets_advice_about_names() {
         let advises = |why: &str| {
-            let error = ApiServer::default().unread(PortError::NoAnswer(why.to_owned()));
+            let error = ApiServer::default().unread(PortError::no_answer(why.to_owned()));
             error
                 .body()
                 .hint

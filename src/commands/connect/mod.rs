@@ -91,7 +91,7 @@ impl Dial for OwnServers {
     async fn dial(&self, pod: &Pod) -> Result<Box<dyn Stream>, PortError> {
         if self.identity.is_replaced() {
             let why = "it was not contacted, because the cluster has a new UID";
-            return Err(PortError::Other(why.to_owned()));
+            return Err(PortError::other(why.to_owned()));
         }
         self.streams.dial(pod).await
     }

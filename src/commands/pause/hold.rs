@@ -118,8 +118,8 @@ pub(super) async fn end<C: Clock + Clone + 'static>(
     let pending = retried(kubernetes, || async {
         let (_, set) = read(kubernetes).await?;
         if !set.is_observed() {
-            return Err(PortError::NoAnswer(
-                "the StatefulSet controller has not processed the latest change".to_owned(),
+            return Err(PortError::no_answer(
+                "the StatefulSet controller has not processed the latest change",
             ));
         }
         if is_rollout_pending(&set, &kube.chart_hold()) {

@@ -173,7 +173,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         }
         if let Err(error) = Box::pin(find_earlier_claims(session, run, &survey.observed)).await {
             // Without this, the run could delete a claim of unknown origin.
-            survey.observed.colour_parts = Fact::Unknown(error.to_string());
+            survey.observed.colour_parts = Fact::Unknown(error.into());
         }
         survey
     }

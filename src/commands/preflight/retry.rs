@@ -8,6 +8,7 @@ use crate::{
     model::{
         check::{CheckId, Excuse},
         connection_failure::ConnectionFailure,
+        explanation::Cause,
         finding::Finding,
         observation::Observation,
         survey::Survey,
@@ -118,8 +119,7 @@ fn stopping_check_ids(findings: &[Finding]) -> impl Iterator<Item = CheckId> {
 /// Whether the login check ended with a `Forbidden` error. This covers the case in which baoctl
 /// itself refused to send a token, which is not recorded as a login failure.
 fn is_login_forbidden(survey: &Survey) -> bool {
-    let why = survey.login.unknown();
-    why.is_some_and(PortError::is_forbidden_text)
+    survey.login.cause() == Some(Cause::Forbidden)
 }
 
 /// Whether retrying cannot make the servers reachable. A closed port counts only if the port is
@@ -128,7 +128,7 @@ fn is_permanently_unreachable(observed: &Observation) -> bool {
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let failures: Vec<Option<ConnectionFailure>> = pods
         .filter(|pod| pod.ready && !pod.terminating)
-        .map(|pod| ConnectionFailure::in_error(observed.node(&pod.pod.name)?.health.unknown()?))
+        .map(|pod| observed.node(&pod.pod.name)?.connection_failure())
         .collect();
     let is_closed = |it: &Option<ConnectionFailure>| *it == Some(ConnectionFailure::PortClosed);
     failures.iter().flatten().any(|it| it.is_permanent())

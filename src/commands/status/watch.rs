@@ -152,7 +152,7 @@ mod tests {
         status.paused = Some(true);
         assert_eq!(ended(&status, unheld, false), Some(ExitCode::Paused));
         status.operator_upgrade = None;
-        status.run_unreadable = Some("no JSON".to_owned());
+        status.run_unreadable = Some("no JSON".into());
         assert_eq!(ended(&status, held, false), None);
         assert_eq!(ended(&status, unheld, false), Some(ExitCode::Halted));
         assert_eq!(ended(&status, unheld, true), Some(ExitCode::HaltedAtRisk));

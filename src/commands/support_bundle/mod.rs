@@ -262,7 +262,7 @@ async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
         }
         let members = match observed.pod(name).filter(|_| node.is_unsealed()) {
             Some(pod) => session.ports().nodes.own_members(pod, &names).await.into(),
-            None => Fact::Unknown("the server is sealed or not initialized".to_owned()),
+            None => Fact::not_read("the server is sealed or not initialized"),
         };
         if let Some(why) = members.unknown() {
             contents.add_missing(&format!("the Raft configuration from {name}"), why);

@@ -23,10 +23,11 @@ impl Context<'_> {
     /// The problem that `name` shares with every server whose certificate has expired.
     pub(crate) fn expired_certificate(self, name: &PodName) -> Option<Problem> {
         let error = |pod: &PodName| {
-            let why = self.observed.node(pod)?.health.unknown()?;
-            ConnectionFailure::ExpiredCertificate
-                .is_in(why)
-                .then_some(why)
+            let node = self.observed.node(pod)?;
+            match node.connection_failure()? {
+                ConnectionFailure::ExpiredCertificate => node.health.unknown(),
+                _ => None,
+            }
         };
         let evidence = format!("{name}: {}", error(name)?);
         let pods = self.observed.workloads().flat_map(Workload::pod_names);

@@ -69,7 +69,7 @@ pub(super) fn split(observed: &Observation, evidence: &Evidence) -> Option<Split
     let mut own = without(observed, &foreign);
     let leads = |pod| observed.node(pod).is_some_and(NodeView::is_active);
     if foreign.iter().any(leads) && Some(id) != recorded {
-        own.membership = Fact::Unknown("the leader belongs to another cluster".to_owned());
+        own.membership = Fact::not_read("the leader belongs to another cluster");
     }
     Some(Split {
         own,

@@ -11,7 +11,7 @@ use crate::{
     model::{
         assessment::{Assessment, Problem, ProblemId},
         evidence::TestRead,
-        http_status::HttpStatus,
+        explanation::Cause,
         log_cause::LogCause,
         names::PodName,
         next_step::NextStep,
@@ -32,7 +32,7 @@ impl Context<'_> {
             Some(TestRead::Served | TestRead::Hung) => false,
             Some(TestRead::Redirected) => it.cause.is_setup_failure(),
             Some(TestRead::Failed(why)) => {
-                HttpStatus(500).is_in(why) && it.cause == LogCause::AuditWriteFailed
+                why.cause() == Cause::INTERNAL_ERROR && it.cause == LogCause::AuditWriteFailed
             }
         };
         let logged = server_log::causes(self.log(name)).find(is_wanted)?;
@@ -73,7 +73,7 @@ impl Context<'_> {
                         .steps([NextStep::note(check)]),
                 )
             }
-            TestRead::Failed(why) if leads && HttpStatus(500).is_in(why) => Some(
+            TestRead::Failed(why) if leads && why.cause() == Cause::INTERNAL_ERROR => Some(
                 Problem::new(
                     ProblemId::Unavailable,
                     format!("{who} {name} fails requests: {why}"),

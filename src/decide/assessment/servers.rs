@@ -261,7 +261,10 @@ impl<'a> Context<'a> {
                 let why = absence::why(name, self.observed);
                 let why = why.unwrap_or_else(|| "is terminating".to_owned());
                 let problem = Problem::new(ProblemId::Unavailable, format!("{name} {why}"));
-                let failure = ConnectionFailure::in_error(&why);
+                let failure = self
+                    .observed
+                    .node(name)
+                    .and_then(NodeView::connection_failure);
                 let seal = (self.is_starting(name)
                     && !leadership::is_claimed(self.observed)
                     && !failure.is_some_and(ConnectionFailure::is_about_certificate))

@@ -216,7 +216,7 @@ fn a_server_that_initialized_itself_is_replaced_if_the_original_has_a_quorum() {
     case.world.lead(2);
     case.moves_to_new_cluster(0);
     case.raft(0).is_self = true;
-    case.world.observed.membership = Fact::Unknown("two leaders".to_owned());
+    case.world.observed.membership = Fact::not_read("two leaders");
     let lists = [(0, 0), (1, 2), (2, 2)]
         .map(|(it, log)| (pod(it), recorded(&format!("two-clusters-{log}"))));
     case.evidence.member_lists = lists.into();
@@ -278,7 +278,7 @@ fn no_voter_is_removed_while_the_run_record_is_unreadable() {
     };
     case.peers().push(green);
     case.expect(&["voter-without-pod"], &["remove-peer green-0"], &[]);
-    case.world.cluster().run = Fact::Unknown("a newer format".to_owned());
+    case.world.cluster().run = Fact::not_read("a newer format");
     case.expect(&["voter-without-pod"], &[], &["remove-peer"]);
 }
 
@@ -598,7 +598,7 @@ fn a_recovered_single_voter_counts_as_leader_if_the_other_servers_are_blocked() 
     let list = "2026-12-27T19:00:00.000Z [INFO]  storage.raft: initial configuration: index=1 \
                 servers=\"[{Suffrage:Voter ID:prod-0 Address:prod-0.prod:8201}]\"";
     let mut case = Case::healthy();
-    case.world.observed.membership = Fact::Unknown("no majority".to_owned());
+    case.world.observed.membership = Fact::not_read("no majority");
     case.evidence
         .member_lists
         .insert(pod(0), vec![list.to_owned()]);

@@ -189,7 +189,10 @@ impl Halted<'_> {
         }
         steps.extend(self.no_old_leader());
         steps.extend(self.rollback());
-        let failure = ConnectionFailure::in_error(&halt.message);
+        let failure = halt
+            .pod
+            .as_ref()
+            .and_then(|it| self.observed.node(it)?.connection_failure());
         let may_clear = !failure.is_some_and(ConnectionFailure::is_permanent);
         if may_clear
             && matches!(

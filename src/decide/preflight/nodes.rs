@@ -75,11 +75,11 @@ fn connection_advice(preflight: &Preflight<'_>) -> Option<NextStep> {
     let evidence = &preflight.survey.evidence;
     let observed = &preflight.survey.observed;
     let silent = observed.nodes.iter().filter_map(|(pod, node)| {
-        let why = node.health.unknown()?;
+        let cause = node.health.cause()?;
         observed
             .pod(pod)?
             .ready
-            .then(|| (pod.clone(), ConnectionFailure::in_error(why)))
+            .then(|| (pod.clone(), cause.connection_failure()))
     });
     let (pods, causes): (Vec<PodName>, Vec<_>) = silent.unzip();
     if !preflight.intent.is_unattended || pods.is_empty() {

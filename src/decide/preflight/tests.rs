@@ -310,10 +310,10 @@ fn each_version_workload_or_server_fault_fails_the_matching_check() {
 fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
     let mutations: &[(&str, Mutation)] = &[
         ("kube.reachable", |f| {
-            f.survey.server_version = Fact::Unknown("x".to_owned());
+            f.survey.server_version = Fact::not_read("x");
         }),
         ("kube.permissions", |f| {
-            f.survey.permissions[0].1 = Fact::Unknown("x".to_owned());
+            f.survey.permissions[0].1 = Fact::not_read("x");
         }),
         ("kube.admission", |f| {
             f.survey.dry_runs[0].1 = DryRun::Untried {
@@ -321,23 +321,23 @@ fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
             };
         }),
         ("auth.login", |f| {
-            f.survey.login = Fact::Unknown("x".to_owned());
+            f.survey.login = Fact::not_read("x");
         }),
         ("version.removed-seal", |f| {
-            f.survey.evidence.configuration = Fact::Unknown("x".to_owned());
+            f.survey.evidence.configuration = Fact::not_read("x");
         }),
         ("workload.disruption-budget", |f| {
-            f.world.observed.disruptions_allowed = Fact::Unknown("x".to_owned());
+            f.world.observed.disruptions_allowed = Fact::not_read("x");
         }),
         ("bao.unsealed", |f| f.world.silent(1)),
         ("bao.tls", |f| {
-            f.survey.certificate = Fact::Unknown("x".to_owned());
+            f.survey.certificate = Fact::not_read("x");
         }),
         ("raft.voters-are-pods", |f| {
-            f.world.observed.membership = Fact::Unknown("x".to_owned());
+            f.world.observed.membership = Fact::not_read("x");
         }),
         ("cluster.unfinished-upgrade", |f| {
-            f.world.cluster().run = Fact::Unknown("format 2".to_owned());
+            f.world.cluster().run = Fact::not_read("format 2");
         }),
     ];
     for (id, mutate) in mutations {

@@ -146,7 +146,7 @@ impl Case {
             current_mounts: CurrentMounts::Listed(mount_ids("own", 4)),
             world: Example::three("2.6.2"),
             servers: (0..3).map(server).collect(),
-            revisions: Fact::Unknown("forbidden".to_owned()),
+            revisions: Fact::not_read("forbidden"),
             has_self_init: false,
             scan: None,
             mounts: Mounts::default(),
@@ -204,7 +204,7 @@ impl Case {
             given: 0,
             needed: 2,
         });
-        self.world.node(ordinal).leader = Fact::Unknown("sealed".to_owned());
+        self.world.node(ordinal).leader = Fact::not_read("sealed");
     }
 
     fn upgrading(&mut self) {
@@ -313,13 +313,13 @@ fn no_repair_starts_while_something_else_changes_the_cluster() {
             &[
                 ("being deleted", |it| it.world.cluster().deleting = true),
                 ("run record", |it| {
-                    it.world.cluster().run = Fact::Unknown("newer".to_owned());
+                    it.world.cluster().run = Fact::not_read("newer");
                 }),
                 ("is restoring", |it| {
                     it.world.cluster().status.operation_lock = Some(lock("Restore"));
                 }),
                 ("read replicas are unknown", |it| {
-                    it.world.observed.read_replicas = Fact::Unknown(String::new());
+                    it.world.observed.read_replicas = Fact::not_read(String::new());
                 }),
                 ("blue/green", |it| {
                     let revision = it.world.cluster().declared_revision();
@@ -356,7 +356,7 @@ fn a_member_is_replaced_only_if_the_others_have_its_data() {
             ("no leader", |it| it.world.down(0)),
             ("fewer than 2 voters", |it| it.world.down(1)),
             ("cannot read the Raft configuration", |it| {
-                it.world.observed.membership = Fact::Unknown(String::new());
+                it.world.observed.membership = Fact::not_read(String::new());
             }),
             ("original data", |it| {
                 it.health(2).cluster_id = Some("another".to_owned());

@@ -172,7 +172,7 @@ mod tests {
         let world = Example::three("2.6.2");
         let seen = (world.observed.at, cluster_health(&world.observed, None));
         let mutations: [fn(&mut Example); 2] = [
-            |world| world.observed.voters = Fact::Unknown("no answer".to_owned()),
+            |world| world.observed.voters = Fact::not_read("no answer"),
             |world| (0..3).for_each(|ordinal| world.silent(ordinal)),
         ];
         for mutate in mutations {

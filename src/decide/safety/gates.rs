@@ -15,6 +15,8 @@ use crate::{
     },
     model::{
         blocker::Blocker,
+        explanation::Cause,
+        fact::Fact,
         names::{PodName, Pool},
         observation::Observation,
         record::RunRecord,
@@ -90,17 +92,18 @@ pub fn trouble(
 
 fn server_blockers(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let name = &pod.pod.name;
-    let silent = |why: &str| {
+    let silent = |why| {
         Some(Blocker::NodeSilent {
             pod: name.clone(),
-            why: why.to_owned(),
+            why,
         })
     };
     let Some(node) = observed.node(name) else {
-        return silent("it was not queried");
+        return silent(Cause::NotRead.because("it was not queried"));
     };
-    let Some(health) = node.health.known() else {
-        return silent(node.health.unknown().unwrap_or_default());
+    let health = match &node.health {
+        Fact::Known(health) => health,
+        Fact::Unknown(why) => return silent(why.clone()),
     };
     if let Some(sealed) = sealed(pod, record, observed) {
         return Some(sealed);

@@ -125,7 +125,7 @@ mod tests {
         }
         world.pass(std::time::Duration::from_secs(1));
         world.claims(0, false);
-        world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+        world.observed.membership = Fact::not_read("no leader is agreed on");
         let halt = explained(&world);
         assert_eq!(
             halt.message,

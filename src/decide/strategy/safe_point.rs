@@ -190,7 +190,7 @@ mod tests {
     #[test]
     fn stopping_is_allowed_if_the_statefulset_cannot_be_read() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-        world.observed.voters = Fact::Unknown("no answer".to_owned());
+        world.observed.voters = Fact::not_read("no answer");
         assert!(safe(&world, true));
     }
 }

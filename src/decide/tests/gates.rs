@@ -37,7 +37,7 @@ fn an_uninitialized_or_partly_responding_server_is_unhealthy() {
     }
     assert_eq!(codes(Pool::Voters, 1, &world), ["NodeEmpty"]);
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    world.node(1).leader = Fact::Unknown("timed out".to_owned());
+    world.node(1).leader = Fact::not_read("timed out");
     assert_eq!(codes(Pool::Voters, 1, &world), ["NodeSilent"]);
 }
 
@@ -56,7 +56,7 @@ fn a_missing_cluster_id_is_not_a_mismatch() {
 #[test]
 fn a_missing_leader_is_reported_instead_of_the_unreadable_raft_configuration() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    world.observed.membership = Fact::Unknown("no active node".to_owned());
+    world.observed.membership = Fact::not_read("no active node");
     assert_eq!(codes(Pool::Voters, 1, &world), ["Unseen"]);
     world.claims(0, false);
     assert_eq!(codes(Pool::Voters, 1, &world), ["NoLeader"]);

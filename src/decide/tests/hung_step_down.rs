@@ -74,7 +74,7 @@ fn each_failed_safety_check_prevents_the_eviction_and_is_reported() {
             world.observed.disruptions_allowed = Fact::Known(Some(0));
         }),
         ("cannot be read", |world| {
-            world.observed.disruptions_allowed = Fact::Unknown("timeout".to_owned());
+            world.observed.disruptions_allowed = Fact::not_read("timeout");
         }),
         ("not due", |world| {
             world.voters_mut().pods[0].revision = world.voters().update_revision.clone();

@@ -63,7 +63,7 @@ fn a_step_down_waits_until_every_standby_is_confirmed_able_to_lead() {
     let asked = crate::decide::safety::leader_candidates::to_be_asked(&decision);
     assert_eq!(asked, [PodName::of("prod", 1), PodName::of("prod", 2)]);
     answers(&mut world, 1, Fact::Known(true));
-    answers(&mut world, 2, Fact::Unknown("no answer".to_owned()));
+    answers(&mut world, 2, Fact::not_read("no answer"));
     assert_eq!(codes(&world.decide()), ["Unseen"]);
     answers(&mut world, 2, Fact::Known(true));
     assert!(matches!(
@@ -195,7 +195,7 @@ fn no_leader_after_a_step_down_halts_the_run_and_names_an_upgraded_pod() {
     for ordinal in 0..3 {
         world.claims(ordinal, false);
     }
-    world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+    world.observed.membership = Fact::not_read("no leader is agreed on");
     world.pass(SECOND);
     assert!(codes(&world.decide()).contains(&"NoLeader"));
     world.pass(121 * SECOND);

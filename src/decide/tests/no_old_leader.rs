@@ -14,7 +14,7 @@ fn leaderless(seconds: u64, log: &str) -> Example {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.run.waivers.push(Waiver::AcceptOneWay);
     world.claims(0, false);
-    world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+    world.observed.membership = Fact::not_read("no leader is agreed on");
     world.pass(Duration::ZERO);
     world.pass(Duration::from_secs(seconds));
     world
@@ -91,7 +91,7 @@ fn the_run_halts_without_consent_log_evidence_or_a_safe_eviction() {
         |world| world.run.until_no_return = true,
         |world| world.silent(1),
         |world| world.observed.disruptions_allowed = Fact::Known(Some(0)),
-        |world| world.observed.disruptions_allowed = Fact::Unknown("timeout".to_owned()),
+        |world| world.observed.disruptions_allowed = Fact::not_read("timeout"),
     ];
     for change in changes {
         let mut world = leaderless(20, CAUSE);

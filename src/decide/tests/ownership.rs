@@ -66,7 +66,7 @@ fn found() -> Example {
 #[test]
 fn a_record_that_is_gone_or_cannot_be_read_stops_the_run() {
     let mut world = Example::three("2.6.2");
-    world.cluster().run = Fact::Unknown("format 2".to_owned());
+    world.cluster().run = Fact::not_read("format 2");
     assert_eq!(halts(&mut world), HaltReason::RecordLost);
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.cluster().run = Fact::Known(None);

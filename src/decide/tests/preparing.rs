@@ -71,7 +71,7 @@ fn leadership_moves_to_ordinal_0_only_if_the_leader_and_all_voters_are_healthy()
     let mut fault = world.clone();
     fault.claims(2, false);
     assert_eq!(codes(&fault.decide()), ["NoLeader"]);
-    world.observed.voters = Fact::Unknown("no answer".to_owned());
+    world.observed.voters = Fact::not_read("no answer");
     assert_eq!(codes(&world.decide()), ["Unseen"]);
 }
 

@@ -79,7 +79,7 @@ fn a_second_voter_for_the_same_pod_counts_as_orphaned() {
 #[test]
 fn the_run_waits_if_the_raft_configuration_cannot_be_read() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    world.observed.membership = Fact::Unknown("403".to_owned());
+    world.observed.membership = Fact::not_read("403");
     assert!(codes(&world.decide()).contains(&"Unseen"));
     assert!(quorum::margin(&world.world(), None).is_some());
 }

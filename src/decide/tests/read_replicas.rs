@@ -144,7 +144,7 @@ fn a_read_replica_is_replaced_only_if_all_other_servers_are_healthy() {
     replicas(&mut world).pods.remove(0);
     assert_eq!(codes(&world.decide()), ["PodMissing"]);
     let mut world = ready_to_go(Order::LeaderLast);
-    world.observed.read_replicas = Fact::Unknown("no answer".to_owned());
+    world.observed.read_replicas = Fact::not_read("no answer");
     assert_eq!(codes(&world.decide()), ["Unseen"]);
 }
 

@@ -45,7 +45,7 @@ fn the_spec_is_not_changed_until_the_operator_is_idle() {
     assert_eq!(codes(&world.decide()), ["OperatorNotPaused"]);
     world.observed.active_jobs = Fact::Known(vec!["upgrade-prod-x".to_owned()]);
     assert_eq!(codes(&world.decide()), ["JobsRunning"]);
-    world.observed.active_jobs = Fact::Unknown("forbidden".to_owned());
+    world.observed.active_jobs = Fact::not_read("forbidden");
     assert_eq!(codes(&world.decide()), ["Unseen"]);
 }
 

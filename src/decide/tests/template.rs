@@ -182,7 +182,7 @@ fn the_run_waits_for_a_running_snapshot_job() {
     let mut world = begun();
     world.observed.active_jobs = Fact::Known(vec!["prod-snapshot-1".to_owned()]);
     assert_eq!(codes(&world.decide()), ["JobsRunning"]);
-    world.observed.active_jobs = Fact::Unknown("forbidden".to_owned());
+    world.observed.active_jobs = Fact::not_read("forbidden");
     assert_eq!(codes(&world.decide()), ["Unseen"]);
 }
 

@@ -56,7 +56,7 @@ fn not_ready(world: &mut Example, container: ContainerState) {
 fn each_wait_has_its_own_timeout_and_halt_reason() {
     let mutations: [(Mutation, Duration, HaltReason); 12] = [
         (
-            |world| world.observed.cluster = Fact::Unknown("no answer".to_owned()),
+            |world| world.observed.cluster = Fact::not_read("no answer"),
             2 * MINUTE,
             HaltReason::Unobservable,
         ),
@@ -318,7 +318,7 @@ fn the_no_leader_timeout_applies_if_the_pod_that_stepped_down_was_recreated() {
     world.voters_mut().pods[0].pod.uid = "another".to_owned();
     world.silent(1);
     world.replace(2);
-    world.observed.membership = Fact::Unknown("no leader".to_owned());
+    world.observed.membership = Fact::not_read("no leader");
     assert!(codes(&world.decide()).contains(&"NoLeader"));
     assert_eq!(
         halt_after(&mut world, 2 * MINUTE).reason,

@@ -55,7 +55,7 @@ fn any_unhealthy_voter_blocks_pod_replacement() {
             }
         }),
         ("Unseen", |world| {
-            world.observed.membership = Fact::Unknown("403".to_owned());
+            world.observed.membership = Fact::not_read("403");
         }),
     ];
     for (code, mutate) in mutations {
@@ -91,7 +91,7 @@ fn the_run_waits_if_the_disruption_budget_is_exhausted_or_unreadable() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.observed.disruptions_allowed = Fact::Known(Some(0));
     assert_eq!(codes(&world.decide()), ["BudgetExhausted"]);
-    world.observed.disruptions_allowed = Fact::Unknown("no answer".to_owned());
+    world.observed.disruptions_allowed = Fact::not_read("no answer");
     assert_eq!(codes(&world.decide()), ["Unseen"]);
     world.observed.disruptions_allowed = Fact::Known(None);
     assert_eq!(

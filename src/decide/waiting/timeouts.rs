@@ -214,7 +214,10 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         // changed the start timeout. Two minutes is enough: baoctl has already reloaded the CA, and
         // a renewed Secret reaches a pod within about 90 s.
         Blocker::NodeSilent { why, .. }
-            if ConnectionFailure::in_error(why).is_some_and(ConnectionFailure::is_permanent)
+            if why
+                .cause()
+                .connection_failure()
+                .is_some_and(ConnectionFailure::is_permanent)
                 && world.start_timeout == START_TIMEOUT =>
         {
             (2 * MINUTE, HaltReason::PodNotReady)

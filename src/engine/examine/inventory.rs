@@ -33,7 +33,7 @@ impl<K: RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
         let (kube, clock) = (self.kube, self.ports.clock);
         let claims = within(clock, TIMEOUT, kube.all_claims(set)).await;
         let mut inventory = claims.unwrap_or_else(|error| Inventory {
-            claims: Fact::Unknown(error.to_string()),
+            claims: Fact::Unknown(error.into()),
             ..Inventory::default()
         });
         let retired = repair.into_iter().flat_map(Repair::retired);

@@ -11,8 +11,8 @@ use crate::{
     model::{
         backends::NamespaceSeals,
         evidence::Evidence,
+        explanation::Cause,
         fact::Fact,
-        http_status::HttpStatus,
         names::PodName,
         node::{Health, NodeView},
         observation::Observation,
@@ -43,7 +43,7 @@ impl<K, B: Probes, C: Clock> Examiner<'_, K, B, C> {
                     health.initialized && health.sealed
                         || (known.servers().iter()).any(|it| may_differ(it, health)),
                 ),
-                Fact::Unknown(why) => (false, HttpStatus(500).is_in(why)),
+                Fact::Unknown(why) => (false, why.cause() == Cause::INTERNAL_ERROR),
             };
             let read = (is_suspect || is_wanted).then(|| self.nodes.seal_report(pod))?;
             Some((

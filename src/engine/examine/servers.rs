@@ -111,7 +111,7 @@ async fn test_read<K, B: BaoNodes, C: Clock>(
             return TestRead::Hung;
         }
     }
-    TestRead::Failed(error.to_string())
+    TestRead::Failed(error.into())
 }
 
 /// Adds the logs and events of the pods that show a symptom, and those of the `suspect`. Call it after

@@ -256,7 +256,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             view.observed
                 .cluster
                 .known()
-                .ok_or_else(|| PortError::Other("the cluster could not be read".to_owned()))?,
+                .ok_or_else(|| PortError::other("the cluster could not be read"))?,
         );
         let file = self
             .settings

@@ -195,7 +195,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                 }
                 Some(_) => {}
                 None => {
-                    return Err(PortError::Other(format!(
+                    return Err(PortError::other(format!(
                         "the helper pod of {server} was deleted"
                     )));
                 }

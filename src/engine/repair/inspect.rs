@@ -137,7 +137,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                         attempts += 1;
                     }
                     Err(PortError::NoAnswer(why)) => {
-                        return Some(Err(PortError::NoAnswer(format!(
+                        return Some(Err(PortError::no_answer(format!(
                             "cannot tell whether {} has Raft data: {why}",
                             volume.pod
                         ))));
@@ -203,7 +203,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             }
             let output = run(&FileOperation::Inspect).await?;
             let unexpected =
-                || PortError::Other(format!("cannot parse the helper pod's output {output:?}"));
+                || PortError::other(format!("cannot parse the helper pod's output {output:?}"));
             parse_usage(&output).map(Some).ok_or_else(unexpected)
         };
         let why = match usage.await {

@@ -221,7 +221,7 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
             Either::Left((Some(result), _)) => result,
             Either::Left((None, _)) => match lease.fenced(self.clock) {
                 Some(Fence::Lost(halt)) => Err(Failure::Lease(halt)),
-                _ => Err(PortError::Other("the Lease was lost".to_owned()).into()),
+                _ => Err(PortError::other("the Lease was lost").into()),
             },
             Either::Right((why, _)) => Err(Failure::Stopped(why)),
         };
@@ -264,9 +264,7 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
     ) -> Result<T, PortError> {
         match lease.fenced(self.clock) {
             None => lease.while_writing(write).await,
-            Some(_) => Err(PortError::Other(
-                "the Lease could not be renewed".to_owned(),
-            )),
+            Some(_) => Err(PortError::other("the Lease could not be renewed")),
         }
     }
 

@@ -103,7 +103,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         let foreign: Vec<PodName> = others.flat_map(|(_, pods)| pods).cloned().collect();
         let mut observed = without(&all, &foreign);
         if !foreign.is_empty() {
-            observed.membership = Fact::Unknown("the cluster has no leader".to_owned());
+            observed.membership = Fact::not_read("the cluster has no leader");
         }
         // Reading the members sends the token to the leader, so do it only if the ID of the cluster
         // to keep is known. After a restore, for example, the ID is unknown.
@@ -182,7 +182,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             (None, Goal::Start, Some(set)) => {
                 self.api(self.kube.template_history(set)).await.into()
             }
-            _ => Fact::Unknown("the revisions were not read".to_owned()),
+            _ => Fact::not_read("the revisions were not read"),
         }
     }
 

@@ -168,7 +168,7 @@ mod tests {
 
     #[test]
     fn an_action_without_a_response_for_over_five_minutes_halts_the_run() {
-        let gone = PortError::NoAnswer("504 Gateway Timeout".to_owned());
+        let gone = PortError::no_answer("504 Gateway Timeout");
         let mut limits = ActionLimits::default();
         let act = hold(Hold::Partition(3));
         for minute in 1..=6 {
@@ -180,7 +180,7 @@ mod tests {
 
     #[test]
     fn an_old_failure_does_not_count_toward_the_timeout_of_a_later_attempt() {
-        let lost = PortError::NoAnswer("connection reset".to_owned());
+        let lost = PortError::no_answer("connection reset");
         let mut limits = ActionLimits::default();
         let act = hold(Hold::OnDelete);
         assert_eq!(limits.refused(&act, &lost, MINUTE), None);

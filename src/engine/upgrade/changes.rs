@@ -314,7 +314,7 @@ mod tests {
         };
         observe(&world);
         world.lead(2);
-        world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+        world.observed.membership = Fact::not_read("no leader is agreed on");
         let events = observe(&world);
         let older = events.into_iter().find_map(|event| match event {
             EventKind::PointOfNoReturn { older_voters, .. } => Some(older_voters),
@@ -334,9 +334,9 @@ mod tests {
         let seen = Example::three("2.6.2");
         let mut blind = seen.clone();
         let away = || "connection refused".to_owned();
-        blind.observed.voters = Fact::Unknown(away());
-        blind.observed.read_replicas = Fact::Unknown(away());
-        blind.observed.other_colour = Fact::Unknown(away());
+        blind.observed.voters = Fact::not_read(away());
+        blind.observed.read_replicas = Fact::not_read(away());
+        blind.observed.other_colour = Fact::not_read(away());
         for world in [&seen, &blind, &seen] {
             let events =
                 changes.observe(&world.observed, &world.run, false, &history, Duration::ZERO);

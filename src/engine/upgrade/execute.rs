@@ -215,7 +215,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         let at_least = observed
             .node(&node.name)
             .and_then(NodeView::applied_index)
-            .ok_or_else(|| PortError::Other(format!("{node} did not report its applied index")))?;
+            .ok_or_else(|| PortError::other(format!("{node} did not report its applied index")))?;
         // A large snapshot has hundreds of thousands of chunks, and every event is recorded.
         let last_second = Cell::new(None);
         let progress = |bytes: u64| {
@@ -233,7 +233,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         // the next run would refuse to overwrite it.
         let Some(taken) = unless(download, given_up).await else {
             let why = "cancelled because the run is stopping";
-            return Err(PortError::Other(why.to_owned()));
+            return Err(PortError::other(why.to_owned()));
         };
         let mut taken = taken?;
         taken.version = observed
@@ -301,7 +301,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         wait_for_renewal(ownership, self.ports.clock, UNRENEWED)
             .await
             .map_err(|fence| {
-                PortError::NoAnswer(match fence {
+                PortError::no_answer(match fence {
                     Fence::Lost(halt) => halt.message,
                     Fence::Stale { why, .. } => format!("could not renew the Lease: {why}"),
                 })

@@ -127,7 +127,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 }
             }
             _ => {
-                return Err(PortError::Other(format!(
+                return Err(PortError::other(format!(
                     "{action} is not a blue/green action"
                 )));
             }

@@ -122,7 +122,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             .await
             .map_err(|fence| match fence {
                 Fence::Lost(halt) => Claim::Another(halt),
-                Fence::Stale { why, .. } => Claim::Unseen(PortError::NoAnswer(format!(
+                Fence::Stale { why, .. } => Claim::Unseen(PortError::no_answer(format!(
                     "cannot confirm that this run still holds the Lease: {why}"
                 ))),
             })
@@ -161,7 +161,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                     || wait_for_renewal(ownership, clock, LAST_WORD).await.is_err()
                 {
                     let why = "cancelled because the Lease was not renewed in time";
-                    return Err(PortError::NoAnswer(why.to_owned()));
+                    return Err(PortError::no_answer(why.to_owned()));
                 }
             }
         };
@@ -175,8 +175,8 @@ async fn unless_lost<T>(
 ) -> Result<T, PortError> {
     match select(pin!(act), pin!(ownership.loss())).await {
         Either::Left((result, _)) => result,
-        Either::Right(((), _)) => Err(PortError::NoAnswer(
-            "cancelled because another process holds the Lease".to_owned(),
+        Either::Right(((), _)) => Err(PortError::no_answer(
+            "cancelled because another process holds the Lease",
         )),
     }
 }

@@ -163,7 +163,7 @@ mod tests {
         let mut last = Example::three("2.6.2").observed;
         let mut members = last.membership.known().expect("a list").clone();
         members.peers[2].voter = false;
-        last.membership = Fact::Unknown("no leader".to_owned());
+        last.membership = Fact::not_read("no leader");
         let mut run_state = RunState::default();
         run_state.history.members = Some(members);
         assert_eq!(final_assessment(&last, None, &run_state).health.voters, 2);

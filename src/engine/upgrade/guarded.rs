@@ -127,7 +127,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             let unpaused = Box::pin(self.unpaused(&action, observed));
             unless(perform, unpaused).await.unwrap_or_else(|| {
                 let why = "another user or controller unpaused the operator";
-                Ok(Err(PortError::NoAnswer(why.to_owned())))
+                Ok(Err(PortError::no_answer(why.to_owned())))
             })
         };
         let result = match result {

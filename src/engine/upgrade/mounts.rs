@@ -194,7 +194,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 Change::Sealed => sealed = Some(key.1),
                 Change::Hidden => is_partial = true,
                 Change::Unclear => {
-                    return Err(PortError::Other(format!(
+                    return Err(PortError::other(format!(
                         "a server responds with an error for {}",
                         key.1
                     )));

@@ -66,7 +66,7 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let config = async {
         match cluster {
             Some(cluster) => kube.config(cluster).await.into(),
-            None => Fact::Unknown("the cluster resource could not be read".to_owned()),
+            None => Fact::not_read("the cluster resource could not be read"),
         }
     };
     let made = made(&observed, run);
@@ -108,14 +108,11 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     );
     let (server_version, clock_skew_s) = match server {
         Ok((version, skew)) => (Fact::Known(version), skew),
-        Err(error) => (
-            Fact::Unknown(error.to_string()),
-            Fact::Unknown(error.to_string()),
-        ),
+        Err(error) => (Fact::Unknown((&error).into()), Fact::Unknown(error.into())),
     };
     let login_deferred = access.jwt && matches!(token.login, Err(PortError::NotFound(_)));
     let postponed = (login_deferred && Needs::of(run).backends)
-        .then(|| Fact::Unknown("the login is postponed".to_owned()));
+        .then(|| Fact::not_read("the login is postponed"));
     let last_snapshot_bytes = run
         .pending_snapshot()
         .zip(observed.cluster.known())
@@ -195,7 +192,7 @@ async fn servers<K: Kube, B: BaoNodes, C: Clock>(
     observed: &Observation,
 ) -> Fact<Vec<Server>> {
     let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known()) else {
-        return Fact::Unknown("the StatefulSet could not be read".to_owned());
+        return Fact::not_read("the StatefulSet could not be read");
     };
     let responds = |pod: &&Pod| {
         let node = observed.node(&pod.pod.name);
@@ -232,9 +229,9 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
         Ok(leader) => leader,
         Err(why) => {
             return Token {
-                login: Err(PortError::Other(why.clone())),
-                idle_entry: Fact::Unknown(why.clone()),
-                autopilot: Fact::Unknown(why),
+                login: Err(PortError::other(why.clone())),
+                idle_entry: Fact::not_read(why.clone()),
+                autopilot: Fact::not_read(why),
                 forwards: Vec::new(),
                 backends: None,
             };
@@ -243,22 +240,22 @@ async fn token<K: Kube, B: BaoNodes, C: Clock>(
     let login = ports.nodes.login(&leader, &needs.paths()).await;
     let idle_entry = match &login {
         // Preflight rejects a root token, so write nothing with it.
-        Ok(login) if login.is_root() => Fact::Unknown("the token is a root token".to_owned()),
+        Ok(login) if login.is_root() => Fact::not_read("the token is a root token"),
         Ok(_) => match ports.nodes.touch(&leader).await {
             Ok(()) => Fact::Known(true),
             Err(PortError::Forbidden(_) | PortError::Invalid(_)) => Fact::Known(false),
-            Err(error) => Fact::Unknown(error.to_string()),
+            Err(error) => Fact::Unknown(error.into()),
         },
-        Err(error) => Fact::Unknown(error.to_string()),
+        Err(error) => Fact::Unknown(error.into()),
     };
     let autopilot = match &login {
         Ok(login) if !login.is_root() => match ports.nodes.autopilot(&leader).await {
             Ok(autopilot) => Fact::Known(Some(autopilot)),
             Err(PortError::Forbidden(_)) => Fact::Known(None),
-            Err(error) => Fact::Unknown(error.to_string()),
+            Err(error) => Fact::Unknown(error.into()),
         },
-        Ok(_) => Fact::Unknown("the token is a root token".to_owned()),
-        Err(error) => Fact::Unknown(error.to_string()),
+        Ok(_) => Fact::not_read("the token is a root token"),
+        Err(error) => Fact::Unknown(error.into()),
     };
     let forwards = match idle_entry {
         Fact::Known(true) => forwards(&ports.nodes, observed, &leader).await,
@@ -385,7 +382,7 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
         .and_then(|()| rustix::fs::statvfs(folder))
     {
         Ok(disk) => Fact::Known(Some(disk.f_bavail.saturating_mul(disk.f_frsize))),
-        Err(error) => Fact::Unknown(format!("{file}: {error}")),
+        Err(error) => Fact::Unknown(format!("{file}: {error}").into()),
     }
 }
 
@@ -407,7 +404,7 @@ async fn certificate<B: BaoNodes>(
 ) -> Fact<ServerCertificate> {
     match leader {
         Ok(leader) => nodes.certificate(&leader, pods).await,
-        Err(why) => Fact::Unknown(why),
+        Err(why) => Fact::not_read(why),
     }
 }
 

@@ -104,7 +104,7 @@ pub(crate) async fn listed(
             cluster_of(set, chart, reference, (&pods, &notes))?
         }
         Err(error) => Cluster {
-            run: Fact::Unknown(port_error("the Lease", error).to_string()),
+            run: Fact::Unknown(port_error("the Lease", error).into()),
             ..cluster_of(set, chart, reference, (&pods, &Notes::new()))?
         },
     };
@@ -135,7 +135,7 @@ fn cluster_of(
     let plain_template = server(set).is_some_and(is_plain);
     let mixed_tls = pods.iter().any(|pod| pod.plain_http != plain_template);
     let spec = set.spec.as_ref();
-    let missing = |field| PortError::Other(format!("statefulset {reference} has no {field}"));
+    let missing = |field| PortError::other(format!("statefulset {reference} has no {field}"));
     let known = |text: Option<String>, field| {
         text.map(|text| sanitized(&text, LONGEST))
             .ok_or_else(|| missing(field))

@@ -7,8 +7,8 @@ use tokio::net::TcpStream;
 use super::errors::clean;
 use crate::{
     model::{
-        connection_failure::ConnectionFailure, endpoint::DEFAULT_PORT, names::ClusterRef,
-        workload::Pod,
+        connection_failure::ConnectionFailure, endpoint::DEFAULT_PORT, explanation::Cause,
+        names::ClusterRef, workload::Pod,
     },
     ports::{Dial, PortError, Stream},
 };
@@ -51,18 +51,21 @@ impl Direct {
         let stream = TcpStream::connect((host.as_str(), port))
             .await
             .map_err(|error| {
-                let why = match error.kind() {
+                let closed = ConnectionFailure::PortClosed;
+                let (cause, why) = match error.kind() {
                     io::ErrorKind::ConnectionRefused => {
-                        format!("{} {port}", ConnectionFailure::PortClosed)
+                        (Cause::Connection(closed), format!("{closed} {port}"))
                     }
-                    _ => error.to_string(),
+                    _ => (Cause::Failed, error.to_string()),
                 };
-                PortError::NoAnswer(clean(&format!("pod {} at {host}: {why}", pod.pod)))
+                PortError::NoAnswer(
+                    cause.because(clean(&format!("pod {} at {host}: {why}", pod.pod))),
+                )
             })?;
         // Requests are small and sequential, so send them without delay.
         stream
             .set_nodelay(true)
-            .map_err(|error| PortError::NoAnswer(clean(&error.to_string())))?;
+            .map_err(|error| PortError::no_answer(clean(&error.to_string())))?;
         Ok(Box::new(stream))
     }
 }

@@ -50,20 +50,20 @@ pub(crate) fn port_error(what: &str, error: kube::Error) -> PortError {
     if let kube::Error::Service(cause) = &error
         && let Some(overdue) = cause.downcast_ref::<Overdue>()
     {
-        return PortError::NoAnswer(overdue.to_string());
+        return PortError::no_answer(overdue.to_string());
     }
     if let kube::Error::Service(cause) = &error
         && let Some(login) = cause.downcast_ref::<LoginError>()
     {
-        return PortError::NoAnswer(login.to_string());
+        return PortError::no_answer(login.to_string());
     }
     match error {
         kube::Error::Api(status) => refusal(what, &status),
         // The connection failed or broke, so a write may have been applied.
         kube::Error::HyperError(_) | kube::Error::Service(_) | kube::Error::ReadEvents(_) => {
-            PortError::NoAnswer(format!("{what}: {}", chain(&error)))
+            PortError::no_answer(format!("{what}: {}", chain(&error)))
         }
-        other => PortError::Other(format!("{what}: {}", chain(&other))),
+        other => PortError::other(format!("{what}: {}", chain(&other))),
     }
 }
 
@@ -116,8 +116,8 @@ fn refusal(what: &str, status: &Status) -> PortError {
         // The write may or may not have been stored after a gateway timeout, an unavailable
         // webhook, or an etcd member that restarts or loses its leader. Match on the status code
         // alone, because each cause has a different message (kubernetes#65062, kubernetes#94155).
-        500 | 502..=504 => PortError::NoAnswer(format!("{what}: {message}")),
-        _ => PortError::Other(format!("{what}: {message}")),
+        500 | 502..=504 => PortError::no_answer(format!("{what}: {message}")),
+        _ => PortError::other(format!("{what}: {message}")),
     }
 }
 

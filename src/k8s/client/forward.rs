@@ -59,7 +59,7 @@ impl PortForward {
             .await
             .map_err(|error| refused(&what, error))?;
         let Some(inner) = forwarder.take_stream(port) else {
-            return Err(PortError::Other(format!(
+            return Err(PortError::other(format!(
                 "{what}: the API server opened no stream"
             )));
         };
@@ -99,7 +99,7 @@ fn refused(what: &str, error: kube::Error) -> PortError {
         }
         _ => return port_error(what, error),
     };
-    PortError::NoAnswer(format!(
+    PortError::no_answer(format!(
         "{what}: cannot open a WebSocket to the API server ({seen}); if a proxy blocks \
          WebSockets, bypass it, or run baoctl inside the cluster with --connect direct"
     ))

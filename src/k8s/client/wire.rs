@@ -196,14 +196,14 @@ pub(crate) async fn secret_key(
         .map_err(|error| port_error(&what, kube::Error::HttpError(error)))?;
     let text = secret_text(client, &what, request).await?;
     let object: Data<'_> = serde_json::from_str(text.expose_secret())
-        .map_err(|_| PortError::Other(format!("{what}: the response is not a Secret")))?;
+        .map_err(|_| PortError::other(format!("{what}: the response is not a Secret")))?;
     let encoded = object
         .data
         .get(key)
         .ok_or_else(|| PortError::NotFound(format!("key {key} of {what}")))?;
     ByteString::deserialize(BorrowedStrDeserializer::<serde_json::Error>::new(encoded))
         .map(|bytes| bytes.0)
-        .map_err(|_| PortError::Other(format!("{what}: {key} is not valid base64")))
+        .map_err(|_| PortError::other(format!("{what}: {key} is not valid base64")))
 }
 
 /// Returns the body of a response that contains a secret. The body is wiped on drop.

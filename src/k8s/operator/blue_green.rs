@@ -31,7 +31,7 @@ pub(crate) fn status(status: &Value) -> Result<Option<BlueGreenStatus>, PortErro
             return Ok(None);
         };
         Revision::named(text).map(Some).ok_or_else(|| {
-            PortError::Other(clean(&format!(
+            PortError::other(clean(&format!(
                 "status.blueGreen.{field} {text:?} is not valid in a resource name"
             )))
         })
@@ -133,7 +133,7 @@ fn duration(text: &str) -> Fact<Duration> {
     };
     parsed.map_or_else(
         || {
-            Fact::Unknown(clean(&format!(
+            Fact::invalid(clean(&format!(
                 "minSyncDuration {text:?} is not a valid duration"
             )))
         },

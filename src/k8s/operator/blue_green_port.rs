@@ -89,7 +89,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         self.is_ours(&set, &what, cluster)?;
         serde_json::to_value(set)
             .map(Some)
-            .map_err(|error| PortError::Other(format!("{what}: {error}")))
+            .map_err(|error| PortError::other(format!("{what}: {error}")))
     }
 
     async fn config_of(
@@ -123,7 +123,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
             };
             let uid = claim.uid().map(|uid| sanitized(&uid, LONGEST));
             found.push(Volume {
-                uid: uid.ok_or_else(|| PortError::Other(format!("{what} {name} has no uid")))?,
+                uid: uid.ok_or_else(|| PortError::other(format!("{what} {name} has no uid")))?,
                 name,
                 ordinal,
                 terminating: claim.metadata.deletion_timestamp.is_some(),
@@ -369,7 +369,7 @@ impl<C: Clock + 'static> Kube<C> {
         if belongs(object, cluster) {
             return Ok(());
         }
-        Err(PortError::Other(format!(
+        Err(PortError::other(format!(
             "{what} does not belong to {}",
             self.what()
         )))

@@ -22,6 +22,6 @@ pub(crate) fn cluster(
         "spec": { "version": "unknown" },
     });
     let object =
-        serde_json::from_value(object).map_err(|error| PortError::Other(error.to_string()))?;
+        serde_json::from_value(object).map_err(|error| PortError::other(error.to_string()))?;
     parse(&object, profile)
 }

@@ -40,7 +40,7 @@ pub(crate) fn parse(
     object: &DynamicObject,
     operator: OperatorProfile,
 ) -> Result<Cluster, PortError> {
-    let missing = |field: &str| PortError::Other(format!("the OpenBaoCluster has no {field}"));
+    let missing = |field: &str| PortError::other(format!("the OpenBaoCluster has no {field}"));
     let meta = &object.metadata;
     let spec = object.data.get("spec").ok_or_else(|| missing("spec"))?;
     let null = Value::Null;

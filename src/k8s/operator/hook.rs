@@ -77,7 +77,7 @@ impl<C: Clock + 'static> Kube<C> {
 fn parse(job: &Job, name: String) -> Result<HookJob, PortError> {
     let uid = job
         .uid()
-        .ok_or_else(|| PortError::Other(format!("job {name} has no uid")))?;
+        .ok_or_else(|| PortError::other(format!("job {name} has no uid")))?;
     let status = job.status.as_ref();
     let state = match outcome(status) {
         JobOutcome::Running => HookState::Running,

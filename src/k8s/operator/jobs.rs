@@ -172,7 +172,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut parts = vec![failure];
         parts.extend(events.iter().take(QUOTED).map(|it| format!("event: {it}")));
         parts.extend(log.iter().map(|it| format!("log: {it}")));
-        PortError::Other(parts.join("; "))
+        PortError::other(parts.join("; "))
     }
 
     /// Collects the warning events and logs of a Job and its pods. Read errors are ignored.

@@ -91,7 +91,7 @@ impl<C: Clock + 'static> Kube<C> {
             });
             stored = wire::patch(&self.locked, what, path, Patch::Merge, &body, mode).await?;
         }
-        serde_json::from_value(stored).map_err(|error| PortError::Other(format!("{what}: {error}")))
+        serde_json::from_value(stored).map_err(|error| PortError::other(format!("{what}: {error}")))
     }
 
     /// Deletes the object with this UID. With `--maintenance-override`, first patches in the

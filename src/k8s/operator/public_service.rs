@@ -22,7 +22,7 @@ pub(crate) fn parse(
     service: &Service,
     slices: &[Rc<EndpointSlice>],
 ) -> Result<PublicService, PortError> {
-    let wrong = |what: &str| PortError::Other(format!("the public Service has no valid {what}"));
+    let wrong = |what: &str| PortError::other(format!("the public Service has no valid {what}"));
     let name = service.name_any();
     // Validate the name, because it is used in URLs.
     if !is_name(&name) {

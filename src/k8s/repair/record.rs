@@ -12,7 +12,7 @@ use crate::{
         layout::RunStore,
         run_record::{self, RunWrite},
     },
-    model::{fact::Fact, record::RunRecord, repair::Repair},
+    model::{explanation::Cause, fact::Fact, record::RunRecord, repair::Repair},
     ports::{
         Clock, PortError, WriteMode,
         repair::{RecordWrite, Recorded},
@@ -165,7 +165,7 @@ mod tests {
         let write = |text: &str, previous, write| stored(text)?.after(previous, write);
         let begun = write(run, None, RecordWrite::Store(&first));
         let begun = begun.expect("accepted").expect("a record");
-        let unfinished = Fact::Unknown(Repair::UNFINISHED.to_owned());
+        let unfinished = Fact::Unknown(Cause::UnfinishedRepair.because(Repair::UNFINISHED));
         assert_eq!(run_record::parse(&begun), unfinished);
         let finished = write(&begun, Some(&first), RecordWrite::Finish);
         assert_eq!(finished, Ok(Some(run.to_owned())));

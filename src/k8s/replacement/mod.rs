@@ -179,7 +179,7 @@ impl Comparison {
     fn pod_of(&self, set: &StatefulSet) -> Result<Pod, PortError> {
         let name = PodName(self.running.name_any());
         let mut pod: Pod = from_value(manifest::of(set, revision(&self.running), &name))
-            .map_err(|_| PortError::Other(format!("cannot build the replacement of {name}")))?;
+            .map_err(|_| PortError::other(format!("cannot build the replacement of {name}")))?;
         // Kubernetes copies a limit to a missing request in pods, but not in templates.
         let spec = pod.spec.get_or_insert_default();
         let containers = spec
@@ -358,7 +358,7 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
 
     async fn source_version(&self, source: &Source) -> Result<Option<SourceVersion>, PortError> {
         let read = self.read_source(source).await;
-        let contents = read.map_err(|gap| PortError::Other(gap.to_string()))?;
+        let contents = read.map_err(|gap| PortError::other(gap.to_string()))?;
         Ok(contents.map(|it| it.version()))
     }
 

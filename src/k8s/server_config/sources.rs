@@ -91,7 +91,7 @@ const READING: &str = "reading";
 
 pub(in crate::k8s) fn failed_read(gap: &Gap) -> Option<PortError> {
     match gap {
-        Gap::Unreadable(why) if why.starts_with(READING) => Some(PortError::Other(why.clone())),
+        Gap::Unreadable(why) if why.starts_with(READING) => Some(PortError::other(why.clone())),
         Gap::Unreadable(_) | Gap::Inaccessible(_) => None,
     }
 }

@@ -84,7 +84,7 @@ impl<C: Clock + 'static> Kube<C> {
         let path = selected(&path, selector);
         let pods = self.objects_at(PODS, &path, limit).await?;
         if pods.is_empty() {
-            return Err(PortError::Other(format!("no pod has the label {selector}")));
+            return Err(PortError::other(format!("no pod has the label {selector}")));
         }
         Ok(pods)
     }

@@ -109,7 +109,7 @@ impl<C: Clock + 'static> Kube<C> {
         let running = pods.iter().find(|it| it.name_any() == name.as_str());
         let server = rollout.servers.iter().find(|it| it.pod == name);
         let server = server
-            .ok_or_else(|| PortError::Other(format!("cannot read the configuration of {name}")))?;
+            .ok_or_else(|| PortError::other(format!("cannot read the configuration of {name}")))?;
         let volumes = server_config::volumes_of(set, &name);
         let inputs = self
             .config_inputs(cluster, &name, (container, &volumes), proposed)

@@ -185,7 +185,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
 
     fn shell(&self) -> Result<Rc<Mutex<Shell>>, PortError> {
         let shell = self.session.borrow().clone();
-        shell.ok_or_else(|| PortError::Other("the trial's pod is not configured".to_owned()))
+        shell.ok_or_else(|| PortError::other("the trial's pod is not configured"))
     }
 
     async fn run(&self, script: &str) -> Result<(String, i32), PortError> {

@@ -138,7 +138,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
             }
             self.kube.clock.sleep(Duration::from_millis(250)).await;
         }
-        Err(PortError::Other(format!(
+        Err(PortError::other(format!(
             "pod {} got no answer from the scheduler",
             self.design.pod
         )))

@@ -42,7 +42,7 @@ impl Drop for Shell {
 }
 
 fn lost(why: impl std::fmt::Display) -> PortError {
-    PortError::NoAnswer(format!("the connection to the trial's pod ended: {why}"))
+    PortError::no_answer(format!("the connection to the trial's pod ended: {why}"))
 }
 
 impl Shell {

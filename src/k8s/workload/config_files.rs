@@ -31,7 +31,7 @@ impl<C: Clock + 'static> Kube<C> {
             return Ok(None);
         };
         self.is_ours(&found, &what, cluster)?;
-        let missing = |field: &str| PortError::Other(format!("{what} has no {field}"));
+        let missing = |field: &str| PortError::other(format!("{what} has no {field}"));
         let (uid, version) = (found.uid(), found.resource_version());
         Ok(Some(ConfigFile {
             name: name.to_owned(),

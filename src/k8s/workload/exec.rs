@@ -51,7 +51,7 @@ impl<C: Clock + 'static> Kube<C> {
             if let Some(output) = process.stdout() {
                 let mut output = output.take(MAX_OUTPUT_BYTES);
                 let read = output.read_to_string(&mut text).await;
-                read.map_err(|error| PortError::Other(error.to_string()))?;
+                read.map_err(|error| PortError::other(error.to_string()))?;
             }
             let status = match status {
                 Some(status) => status.await.and_then(|status| status.status),
@@ -61,7 +61,7 @@ impl<C: Clock + 'static> Kube<C> {
                 return Ok(text);
             }
             let program = command.first().unwrap_or(&"the command");
-            Err(PortError::Other(format!("{program} did not succeed")))
+            Err(PortError::other(format!("{program} did not succeed")))
         };
         within(self.clock.as_ref(), timeout, run).await
     }
@@ -72,7 +72,7 @@ impl<C: Clock + 'static> Kube<C> {
         let request =
             http::Request::post(format!("/api/v1/namespaces/{namespace}/pods/{pod}/exec"))
                 .body(serde_json::json!(command).to_string().into_bytes())
-                .map_err(|error| PortError::Other(error.to_string()))?;
+                .map_err(|error| PortError::other(error.to_string()))?;
         let output = self.own.request_text(request).await;
         output.map_err(|error| port_error("exec", error))
     }

@@ -32,7 +32,7 @@ pub(crate) fn spares_sealed(server: Option<&Container>) -> Fact<bool> {
             tcp_socket: Some(_),
             ..
         } => Fact::Known(true),
-        _ => Fact::Unknown("its liveness probe has an unrecognized type".to_owned()),
+        _ => Fact::invalid("its liveness probe has an unrecognized type"),
     }
 }
 
@@ -76,7 +76,7 @@ fn by_path(path: &str) -> Fact<bool> {
             Fact::Known(code.is_some_and(|code| (200..400).contains(&code)))
         }
         "v1/sys/seal-status" => Fact::Known(true),
-        _ => Fact::Unknown(format!(
+        _ => Fact::invalid(format!(
             "its liveness probe requests {}",
             sanitized(&redacted(path), LONGEST)
         )),
@@ -93,7 +93,7 @@ fn by_command(command: &str) -> Fact<bool> {
         // `bao status` exits with code 2 if the server is sealed.
         Fact::Known(false)
     } else {
-        Fact::Unknown(format!(
+        Fact::invalid(format!(
             "its liveness probe runs {}",
             sanitized(&redacted(command), LONGEST)
         ))

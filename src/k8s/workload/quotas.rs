@@ -60,7 +60,7 @@ pub(in crate::k8s) fn mounts(pod: &Pod, claim: &str) -> bool {
 
 pub(in crate::k8s) fn thousandths(quantity: &Quantity) -> Result<i64, PortError> {
     quantity::thousandths(&quantity.0).ok_or_else(|| {
-        PortError::Other(format!("{:?} is not a valid quantity", clean(&quantity.0)))
+        PortError::other(format!("{:?} is not a valid quantity", clean(&quantity.0)))
     })
 }
 

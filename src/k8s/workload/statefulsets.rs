@@ -86,11 +86,11 @@ pub(crate) fn parse<'a>(
     let name = set.name_any();
     // Validate the name, because it is used in URLs.
     if !is_name(&name) {
-        return Err(PortError::Other(
-            "the API server returned a statefulset with an invalid name".to_owned(),
+        return Err(PortError::other(
+            "the API server returned a statefulset with an invalid name",
         ));
     }
-    let missing = |field: &str| PortError::Other(format!("statefulset {name} has no {field}"));
+    let missing = |field: &str| PortError::other(format!("statefulset {name} has no {field}"));
     let uid = set.uid().ok_or_else(|| missing("uid"))?;
     let spec = set.spec.as_ref().ok_or_else(|| missing("spec"))?;
     let replicas = spec
@@ -98,7 +98,7 @@ pub(crate) fn parse<'a>(
         .and_then(|count| u32::try_from(count).ok())
         .unwrap_or(1);
     if replicas > MOST_REPLICAS {
-        return Err(PortError::Other(format!(
+        return Err(PortError::other(format!(
             "statefulset {name} has {replicas} replicas, but baoctl supports at most \
              {MOST_REPLICAS}"
         )));
@@ -107,7 +107,7 @@ pub(crate) fn parse<'a>(
     let kind = spec.update_strategy.as_ref();
     let kind = kind.and_then(|strategy| strategy.type_.as_deref());
     if let Some(kind) = kind.filter(|kind| !matches!(*kind, "RollingUpdate" | "OnDelete")) {
-        return Err(PortError::Other(format!(
+        return Err(PortError::other(format!(
             "statefulset {name} has the unsupported update strategy {}",
             sanitized(kind, LONGEST)
         )));

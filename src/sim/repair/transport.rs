@@ -24,7 +24,7 @@ impl RepairTransport for WorldTransport {
         let pieces: Vec<Bytes> = pieces
             .try_collect()
             .await
-            .map_err(|error| PortError::Other(error.to_string()))?;
+            .map_err(|error| PortError::other(error.to_string()))?;
         self.send(pod, request.map(|_| pieces.concat().into()))
             .await
     }

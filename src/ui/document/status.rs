@@ -70,7 +70,8 @@ pub struct UpgradeStatus {
     pub run: Option<RunRecord>,
     /// The reason why the run record cannot be read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub run_unreadable: Option<String>,
+    #[cfg_attr(test, schemars(with = "Option<String>"))]
+    pub run_unreadable: Option<Explanation>,
     /// The target version of an upgrade that the operator has not finished.
     pub operator_upgrade: Option<String>,
     /// The state of an unfinished blue/green upgrade, started by baoctl or the operator.

@@ -63,7 +63,7 @@ impl Paths {
         Response::builder()
             .status(status)
             .body(body)
-            .map_err(|error| PortError::Other(error.to_string()))
+            .map_err(|error| PortError::other(error.to_string()))
     }
 }
 

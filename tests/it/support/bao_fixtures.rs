@@ -175,7 +175,7 @@ impl Script {
             Reply::Answer(status, _) => *status,
             Reply::Pieces(_) | Reply::Stalls(_) => 200,
             Reply::Silence => return std::future::pending().await,
-            Reply::Broken => return Err(PortError::NoAnswer("connection reset".to_owned())),
+            Reply::Broken => return Err(PortError::no_answer("connection reset")),
         };
         Ok(Response::builder()
             .status(status)
@@ -207,7 +207,7 @@ impl Transport for Script {
                 }
                 Reply::Broken | Reply::Silence => Vec::new(),
             };
-            let broken = || PortError::NoAnswer("connection reset".to_owned());
+            let broken = || PortError::no_answer("connection reset");
             stream::iter(
                 pieces
                     .into_iter()

@@ -297,7 +297,7 @@ impl Dial for Loopback {
     async fn dial(&self, _: &Pod) -> Result<Box<dyn Stream>, PortError> {
         self.dials.set(self.dials.get() + 1);
         let stream = TcpStream::connect(self.address).await;
-        let stream = stream.map_err(|error| PortError::NoAnswer(error.to_string()))?;
+        let stream = stream.map_err(|error| PortError::no_answer(error.to_string()))?;
         Ok(Box::new(stream))
     }
 }

@@ -205,7 +205,7 @@ impl Fixed {
             cluster: Fact::Known(self.resource(s)),
             voters: self
                 .set(s, s.status.blue)
-                .map_or_else(|| Fact::Unknown("there is none".to_owned()), Fact::Known),
+                .map_or_else(|| Fact::not_read("there is none"), Fact::Known),
             read_replicas: Fact::Known(None),
             other_colour: Fact::Known(self.set(s, s.status.blue.other())),
             colour_parts: Fact::Known(Some(self.parts(s))),
@@ -224,7 +224,7 @@ impl Fixed {
             }
         }
         if leadership::leader(&observed).is_err() {
-            observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+            observed.membership = Fact::not_read("no leader is agreed on");
         }
         observed
     }
@@ -383,7 +383,7 @@ impl Fixed {
         };
         let leader = if active && s.stepping {
             // A server that is stepping down does not respond to leader queries (see `rules`).
-            Fact::Unknown("no answer".to_owned())
+            Fact::not_read("no answer")
         } else {
             Fact::Known(LeaderAnswer {
                 is_self: active,

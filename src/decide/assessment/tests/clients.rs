@@ -8,7 +8,6 @@ use super::*;
 use crate::{
     decide::facts::members,
     model::{
-        http_status::HttpStatus,
         kube_node::KubeNode,
         service::{ACTIVE_LABEL, Service},
         warning::Warning,
@@ -186,7 +185,7 @@ fn a_server_in_a_seal_migration_is_not_told_to_restart() {
     case.health(2).sealed = true;
     case.evidence.seal_migrations.insert(pod(2), true);
     case.expect(&["seal-migration"], &["unseal -migrate"], &["delete pod"]);
-    case.world.node(2).health = Fact::Unknown("status 500".to_owned());
+    case.world.node(2).health = Fact::not_read("status 500");
     case.expect(&["seal-migration"], &["restart no server"], &["-migrate"]);
 }
 

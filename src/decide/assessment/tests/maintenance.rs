@@ -50,7 +50,7 @@ impl Case {
             );
             case.evidence.seal_migrations.insert(pod(ordinal), fails);
             if fails {
-                case.world.node(ordinal).health = Fact::Unknown("status 500".to_owned());
+                case.world.node(ordinal).health = Fact::not_read("status 500");
             }
             server_config::Server {
                 uses_host_network: false,
@@ -118,7 +118,7 @@ fn a_drain_waits_for_a_quorum_of_current_voters_and_for_a_checked_template() {
         |it| it.raft(0).applied_index = Some(50_000),
         |it| it.world.voters_mut().pods[2].node = Some("node-1".to_owned()),
         |it| it.world.voters_mut().update_revision = "next".to_owned(),
-        |it| it.world.observed.membership = Fact::Unknown("no token".to_owned()),
+        |it| it.world.observed.membership = Fact::not_read("no token"),
     ];
     for (number, change) in changes.iter().enumerate() {
         let mut case = Case::on_three_nodes(&[1]);

@@ -14,7 +14,7 @@ impl Case {
 
     fn leading_alone(logged_voters: u32) -> Self {
         let mut case = Self::healthy();
-        case.world.observed.membership = Fact::Unknown("no majority".to_owned());
+        case.world.observed.membership = Fact::not_read("no majority");
         case.world.down(1);
         case.world.down(2);
         let voter = |it| format!("{{Suffrage:Voter ID:prod-{it} Address:prod-{it}.prod:8201}}");

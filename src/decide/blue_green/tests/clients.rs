@@ -48,7 +48,7 @@ fn the_service_switches_to_a_new_leader_before_the_standbys_report_it() {
             answer.leader_address = Some(format!("https://{blue}.prod.vault.svc:8200"));
         }
     }
-    stage.world.observed.membership = Fact::Unknown("no leader is agreed on".to_owned());
+    stage.world.observed.membership = Fact::not_read("no leader is agreed on");
     let moved = Decision::Act(Action::MoveService {
         revision: stage.green.clone(),
     });
@@ -74,7 +74,7 @@ fn the_service_switches_to_green_once_the_blue_leader_has_stepped_down() {
     // The blue server briefly still reports that it is leader, so the run only waits.
     let mut at_it = stage.clone();
     at_it.world.history.acted(&step_down, at_it.world.now);
-    at_it.world.observed.membership = Fact::Unknown("it steps down".to_owned());
+    at_it.world.observed.membership = Fact::not_read("it steps down");
     assert_eq!(codes(&at_it.world.decide()), ["SteppingDown"]);
     let observed = &mut stage.world.observed;
     observed.nodes.insert(blue, NodeView::unknown("no answer"));
@@ -83,7 +83,7 @@ fn the_service_switches_to_green_once_the_blue_leader_has_stepped_down() {
             answer.leader_address = None;
         }
     }
-    observed.membership = Fact::Unknown("nobody leads".to_owned());
+    observed.membership = Fact::not_read("nobody leads");
     // If the step-down gets no response, it is unknown whether the leader has stepped down.
     let mut unheard = stage.clone();
     let now = stage.world.now;

@@ -123,7 +123,7 @@ fn the_hook_waits_for_the_minimum_sync_duration() {
 #[test]
 fn the_run_waits_if_the_hook_job_cannot_be_read() {
     let mut stage = at_the_hook();
-    stage.world.observed.hook = Fact::Unknown("403".to_owned());
+    stage.world.observed.hook = Fact::not_read("403");
     assert_eq!(codes(&stage.world.decide()), ["Unseen"]);
 }
 

@@ -181,8 +181,8 @@ fn a_rollback_promotes_blue_even_if_a_green_voter_is_down() {
     let down = stage.green.pod("prod", 2);
     let nodes = &mut stage.world.observed.nodes;
     let node = nodes.get_mut(&down).expect("a node");
-    node.health = Fact::Unknown("no answer".to_owned());
-    node.leader = Fact::Unknown("no answer".to_owned());
+    node.health = Fact::not_read("no answer");
+    node.leader = Fact::not_read("no answer");
     stage.turn_back();
     let blue = stage.blue.to_string();
     stage.run_until(|_, decision| {

@@ -50,6 +50,6 @@ fn stopping_is_unsafe_during_a_step_down_or_if_the_service_is_unreadable_after_i
     assert!(!safe(&asked));
     stage.perform(&action);
     stage.world.settle();
-    stage.world.observed.colour_parts = Fact::Unknown("no answer".to_owned());
+    stage.world.observed.colour_parts = Fact::not_read("no answer");
     assert!(!safe(&stage), "green leads");
 }

@@ -67,7 +67,7 @@ fn a_missing_permission_is_named_and_unchecked_permissions_are_unknown() {
         finding.message
     );
     let finding = Healthy::new().finding("kube.permissions", |f| {
-        f.survey.permissions[0].1 = Fact::Unknown("no answer".to_owned());
+        f.survey.permissions[0].1 = Fact::not_read("no answer");
         let mut other = f.survey.permissions[0].clone();
         other.0.verb = "get".to_owned();
         other.1 = Fact::Known(true);
@@ -265,7 +265,7 @@ fn a_token_that_cannot_commit_a_raft_entry_fails_with_the_policy_path_to_add() {
     let remedy = finding.remedy.expect("a remedy");
     assert!(remedy.contains("sys/wrapping/wrap"), "{remedy}");
     let verdict = Healthy::new().verdict("auth.idle-entry", |fine| {
-        fine.survey.idle_entry = Fact::Unknown("no answer".to_owned());
+        fine.survey.idle_entry = Fact::not_read("no answer");
     });
     assert_eq!(verdict, Verdict::Unknown);
 }
@@ -290,7 +290,7 @@ fn a_token_must_outlast_the_upgrade_unless_baoctl_logs_in_again() {
 #[test]
 fn a_token_that_lacks_only_consent_to_plain_http_is_not_to_be_replaced() {
     let finding = Healthy::new().finding("auth.login", |f| {
-        f.survey.login = Fact::Unknown("the servers do not use TLS".to_owned());
+        f.survey.login = Fact::not_read("the servers do not use TLS");
         f.intent.lacks_plain_http_consent = true;
     });
     assert!(finding.verdict.stops());

@@ -56,7 +56,7 @@ fn a_missing_failing_or_over_a_day_old_backup_causes_a_warning() {
             (|f| backed_up(f, 25, 0), Verdict::Warn),
             (|f| backed_up(f, 2, 1), Verdict::Warn),
             (
-                |f| f.world.observed.cluster = Fact::Unknown("no answer".to_owned()),
+                |f| f.world.observed.cluster = Fact::not_read("no answer"),
                 Verdict::Unknown,
             ),
         ],
@@ -103,7 +103,7 @@ fn a_snapshot_needs_free_space_of_125_percent_of_the_last_backup() {
                 Verdict::Fail,
             ),
             (
-                |f| f.survey.free_bytes = Fact::Unknown("no such folder".to_owned()),
+                |f| f.survey.free_bytes = Fact::not_read("no such folder"),
                 Verdict::Unknown,
             ),
         ],
@@ -145,7 +145,7 @@ fn a_running_operator_job_causes_a_warning() {
                 Verdict::Warn,
             ),
             (
-                |f| f.world.observed.active_jobs = Fact::Unknown("forbidden".to_owned()),
+                |f| f.world.observed.active_jobs = Fact::not_read("forbidden"),
                 Verdict::Unknown,
             ),
         ],
@@ -171,7 +171,7 @@ fn a_voter_on_the_non_voter_list_fails_and_an_unknown_id_on_it_warns() {
             ),
             (|f| f.survey.autopilot = Fact::Known(None), Verdict::Skipped),
             (
-                |f| f.survey.autopilot = Fact::Unknown("no answer".to_owned()),
+                |f| f.survey.autopilot = Fact::not_read("no answer"),
                 Verdict::Unknown,
             ),
         ],
@@ -184,14 +184,11 @@ fn a_standby_that_does_not_forward_writes_fails_the_check() {
         "bao.standby-forwards",
         &[
             (|f| forwards(f, Fact::Known(())), Verdict::Pass),
-            (
-                |f| forwards(f, Fact::Unknown("307".to_owned())),
-                Verdict::Fail,
-            ),
+            (|f| forwards(f, Fact::not_read("307")), Verdict::Fail),
             (
                 |f| {
                     f.resuming = true;
-                    forwards(f, Fact::Unknown("307".to_owned()));
+                    forwards(f, Fact::not_read("307"));
                 },
                 Verdict::Warn,
             ),
@@ -200,7 +197,7 @@ fn a_standby_that_does_not_forward_writes_fails_the_check() {
                 Verdict::Skipped,
             ),
             (
-                |f| f.survey.idle_entry = Fact::Unknown("no answer".to_owned()),
+                |f| f.survey.idle_entry = Fact::not_read("no answer"),
                 Verdict::Unknown,
             ),
             (|f| f.world.silent(1), Verdict::Unknown),

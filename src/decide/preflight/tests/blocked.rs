@@ -12,15 +12,15 @@ use crate::model::{
 const WRONG_NAME: &str = "the certificate is not valid for bao.example";
 
 fn no_login(f: &mut Healthy, why: &str) {
-    f.survey.login = Fact::Unknown(why.to_owned());
-    f.survey.idle_entry = Fact::Unknown(why.to_owned());
-    f.survey.autopilot = Fact::Unknown(why.to_owned());
-    f.world.observed.membership = Fact::Unknown(why.to_owned());
+    f.survey.login = Fact::not_read(why.to_owned());
+    f.survey.idle_entry = Fact::not_read(why.to_owned());
+    f.survey.autopilot = Fact::not_read(why.to_owned());
+    f.world.observed.membership = Fact::not_read(why.to_owned());
 }
 
 fn no_leader(f: &mut Healthy) {
     no_login(f, "no leader");
-    f.survey.certificate = Fact::Unknown("no leader".to_owned());
+    f.survey.certificate = Fact::not_read("no leader");
 }
 
 fn wrong_name(f: &mut Healthy) {
@@ -56,8 +56,8 @@ fn a_root_token_is_reported_once() {
         if let Fact::Known(login) = &mut f.survey.login {
             login.policies = vec!["root".to_owned()];
         }
-        f.survey.idle_entry = Fact::Unknown("the token is a root token".to_owned());
-        f.survey.autopilot = Fact::Unknown("the token is a root token".to_owned());
+        f.survey.idle_entry = Fact::not_read("the token is a root token");
+        f.survey.autopilot = Fact::not_read("the token is a root token");
     });
     assert_eq!(causes(&findings), [("auth.not-root", 5)]);
     assert_eq!(mentions(&findings, "root token"), 1);
@@ -81,7 +81,7 @@ fn the_most_fundamental_cause_is_the_one_reported() {
 
     let findings = Healthy::new().findings(|f| {
         no_leader(f);
-        f.world.observed.voters = Fact::Unknown("forbidden".to_owned());
+        f.world.observed.voters = Fact::not_read("forbidden");
     });
     let found = causes(&findings);
     assert!(

@@ -93,7 +93,7 @@ fn leftover_green_volumes_fail_the_check_unless_their_deletion_is_allowed() {
         (
             |f| {
                 with_blue_green(f);
-                f.world.observed.colour_parts = Fact::Unknown("403".to_owned());
+                f.world.observed.colour_parts = Fact::not_read("403");
             },
             Verdict::Unknown,
         ),
@@ -161,7 +161,7 @@ fn the_hook_check_fails_if_another_job_has_the_name_of_the_hook() {
         (
             |f| {
                 with_hook(f);
-                f.world.observed.hook = Fact::Unknown("403".to_owned());
+                f.world.observed.hook = Fact::not_read("403");
             },
             Verdict::Unknown,
         ),
@@ -226,7 +226,7 @@ fn resource_quotas_must_allow_the_green_pods() {
         (
             |f| {
                 with_blue_green(f);
-                f.survey.room = Fact::Unknown("403".to_owned());
+                f.survey.room = Fact::not_read("403");
             },
             Verdict::Unknown,
         ),
@@ -256,7 +256,7 @@ fn the_certificate_must_be_valid_for_the_green_pods() {
         (
             |f| {
                 with_blue_green(f);
-                f.survey.certificate = Fact::Unknown("nobody leads".to_owned());
+                f.survey.certificate = Fact::not_read("nobody leads");
             },
             Verdict::Unknown,
         ),

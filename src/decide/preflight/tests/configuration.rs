@@ -409,7 +409,7 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
                 Fail,
             ),
             (
-                |f| f.survey.backends = Some(Fact::Unknown("timeout".to_owned())),
+                |f| f.survey.backends = Some(Fact::not_read("timeout")),
                 Unknown,
             ),
         ],

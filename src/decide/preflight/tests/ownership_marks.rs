@@ -16,7 +16,7 @@ fn policies(f: &mut Healthy, status: &str) {
 }
 
 fn unseen(f: &mut Healthy) {
-    f.world.observed.cluster = Fact::Unknown("no answer".to_owned());
+    f.world.observed.cluster = Fact::not_read("no answer");
 }
 
 #[test]

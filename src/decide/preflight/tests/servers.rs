@@ -123,7 +123,7 @@ fn wait_for_unseal_requires_a_liveness_probe_that_tolerates_a_sealed_server() {
     };
     assert_eq!(left_running(Fact::Known(true)), Verdict::Warn);
     assert_eq!(left_running(Fact::Known(false)), Verdict::Fail);
-    let unknown = Fact::Unknown("it runs something".to_owned());
+    let unknown = Fact::not_read("it runs something");
     assert_eq!(left_running(unknown), Verdict::Unknown);
 }
 
@@ -176,7 +176,7 @@ fn unresponsive_servers_are_unknown_if_ready_and_fail_the_check_otherwise() {
 #[test]
 fn the_leader_is_unknown_if_the_statefulset_cannot_be_read() {
     let finding = Healthy::new().finding("raft.one-leader", |f| {
-        f.world.observed.voters = Fact::Unknown("no answer".to_owned());
+        f.world.observed.voters = Fact::not_read("no answer");
     });
     assert_eq!(finding.verdict, Verdict::Unknown);
 }
@@ -283,7 +283,7 @@ fn the_autopilot_check_warns_but_never_fails() {
             (|f| autopilot(f, Some(false)), Verdict::Warn),
             (|f| autopilot(f, None), Verdict::Skipped),
             (
-                |f| f.survey.autopilot = Fact::Unknown("no answer".to_owned()),
+                |f| f.survey.autopilot = Fact::not_read("no answer"),
                 Verdict::Warn,
             ),
         ],

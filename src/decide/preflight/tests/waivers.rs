@@ -56,7 +56,7 @@ const WAITED_FOR: &[(&str, Mutation)] = &[
         }
     }),
     ("raft.voters-are-pods", |f| {
-        f.world.observed.membership = Fact::Unknown("403".to_owned());
+        f.world.observed.membership = Fact::not_read("403");
     }),
     ("bao.unsealed", |f| {
         if let Fact::Known(health) = &mut f.world.node(1).health {
@@ -65,7 +65,7 @@ const WAITED_FOR: &[(&str, Mutation)] = &[
     }),
     ("bao.tls", |f| f.world.silent(1)),
     ("auth.login", |f| {
-        f.survey.login = Fact::Unknown("sealed".to_owned());
+        f.survey.login = Fact::not_read("sealed");
     }),
 ];
 
@@ -91,10 +91,10 @@ fn unhealthy_servers_stop_a_new_run_but_only_warn_on_resume_or_take_over() {
 fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
     let mutations: &[(&str, Mutation)] = &[
         ("kube.reachable", |f| {
-            f.survey.server_version = Fact::Unknown("x".to_owned());
+            f.survey.server_version = Fact::not_read("x");
         }),
         ("version.removed-seal", |f| {
-            f.survey.evidence.configuration = Fact::Unknown("x".to_owned());
+            f.survey.evidence.configuration = Fact::not_read("x");
         }),
         ("bao.one-cluster-id", |f| {
             if let Fact::Known(health) = &mut f.world.node(1).health {
@@ -120,8 +120,8 @@ fn faults_that_the_run_cannot_wait_out_also_stop_a_resume() {
 fn checks_that_need_a_token_are_skipped_if_the_login_is_deferred() {
     let mut fine = Healthy::new();
     fine.survey.login_deferred = true;
-    fine.survey.login = Fact::Unknown("no account yet".to_owned());
-    fine.world.observed.membership = Fact::Unknown("no account yet".to_owned());
+    fine.survey.login = Fact::not_read("no account yet");
+    fine.world.observed.membership = Fact::not_read("no account yet");
     let findings = fine.findings(|_| {});
     let skipped: Vec<&str> = findings
         .iter()

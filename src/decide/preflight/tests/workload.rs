@@ -234,11 +234,11 @@ fn a_volume_that_would_not_survive_pod_replacement_stops_the_upgrade() {
                 Verdict::Fail,
             ),
             (
-                |f| f.survey.claims = Fact::Unknown("forbidden".to_owned()),
+                |f| f.survey.claims = Fact::not_read("forbidden"),
                 Verdict::Unknown,
             ),
             (
-                |f| f.world.observed.voters = Fact::Unknown("no answer".to_owned()),
+                |f| f.world.observed.voters = Fact::not_read("no answer"),
                 Verdict::Unknown,
             ),
         ],
@@ -274,7 +274,7 @@ fn an_eviction_or_unready_node_stops_a_new_run_and_a_cordoned_node_warns() {
                 Verdict::Skipped,
             ),
             (
-                |f| f.survey.kube_nodes = Fact::Unknown("no answer".to_owned()),
+                |f| f.survey.kube_nodes = Fact::not_read("no answer"),
                 Verdict::Unknown,
             ),
             (evicted, Verdict::Fail),

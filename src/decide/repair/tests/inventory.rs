@@ -87,7 +87,7 @@ fn claims_beyond_the_replica_count_are_blocked_before_the_new_history_begins() {
         case.request.options.accepts_data_loss = true;
         // The list of members shows that prod-4 was removed.
         assert_eq!(case.plan(None).expect("a plan").volume(&pod(4)), None);
-        case.world.observed.membership = Fact::Unknown("no token".to_owned());
+        case.world.observed.membership = Fact::not_read("no token");
         let repair = case.plan(None).expect("a plan");
         let at = |step: Step| repair.steps.iter().position(|it| *it == step);
         let start = repair.steps.iter().position(is_start);
@@ -107,7 +107,7 @@ fn an_absent_voter_is_not_emptied_if_it_would_initialize_itself() {
     let mut case = quorum();
     case.has_claim(4, ClaimState::Bound);
     case.request.options.accepts_data_loss = true;
-    case.world.observed.membership = Fact::Unknown("no token".to_owned());
+    case.world.observed.membership = Fact::not_read("no token");
     let repair = case.at(|it| *it == Step::Unblock { pod: pod(4) });
     let decide = |case: &Case| format!("{:?}", case.next(&repair, &Memory::default()));
     assert!(decide(&case).contains("Unblock"), "{}", decide(&case));
@@ -126,7 +126,7 @@ fn a_voter_that_was_scaled_away_needs_consent_but_a_removed_one_does_not() {
     let mut case = quorum();
     case.has_claim(3, ClaimState::Bound);
     assert_eq!(case.plan(None).map(drop), Ok(()));
-    case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    case.world.observed.membership = Fact::not_read("no leader");
     for ordinal in [0, 1] {
         case.returns(ordinal);
     }
@@ -221,7 +221,7 @@ fn the_last_unsealed_server_restarts_with_a_replaced_seal_key_only_with_consent(
 #[test]
 fn the_claims_of_a_scale_down_come_before_a_restore_and_after_a_warning_about_the_image() {
     let mut case = member();
-    case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    case.world.observed.membership = Fact::not_read("no leader");
     case.world.observed.nodes.clear();
     let set = case.world.voters_mut();
     (set.replicas, set.pods) = (0, Vec::new());
@@ -357,7 +357,7 @@ fn each_new_claim_needs_a_provisioner_or_a_free_volume_of_its_own() {
         let result = check_supply(&[&pod(1), &pod(2)], &supply, &Inventory::default());
         result.ok().map(|warnings| warnings.len())
     };
-    let unknown = || Fact::Unknown("forbidden".to_owned());
+    let unknown = || Fact::not_read("forbidden");
     assert_eq!(check(Some(true), unknown()), Some(0));
     assert_eq!(check(Some(false), unknown()), Some(1));
     assert_eq!(check(None, Fact::Known(Vec::new())), None);
@@ -415,7 +415,7 @@ fn a_scale_up_is_not_suggested_while_the_only_server_is_sealed() {
     case.unlist(1);
     case.unlist(2);
     assert!(warning(&case).is_some());
-    case.world.observed.membership = Fact::Unknown("no leader".to_owned());
+    case.world.observed.membership = Fact::not_read("no leader");
     case.seal(0);
     assert_eq!(case.view().0.remedies(), []);
 }

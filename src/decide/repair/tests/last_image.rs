@@ -34,7 +34,7 @@ fn withheld(history: &[(&str, i64)]) -> Case {
 fn a_change_that_keeps_the_image_needs_no_consent() {
     let mut case = withheld(&[("2.6.2", 1), ("2.6.2", 2)]);
     assert_eq!(case.plan(None).map(drop), Ok(()));
-    case.revisions = Fact::Unknown("forbidden".to_owned());
+    case.revisions = Fact::not_read("forbidden");
     assert!(
         case.plan(None)
             .is_err_and(|it| it.message.contains("forbidden"))
@@ -60,7 +60,7 @@ fn a_return_to_the_first_template_needs_consent() {
         case.plan(None)
             .is_err_and(|it| it.message.contains("other images"))
     );
-    case.revisions = Fact::Unknown("forbidden".to_owned());
+    case.revisions = Fact::not_read("forbidden");
     let (view, id) = case.view();
     let warnings = plan(&case.request, None, id, &view)
         .expect("a plan")

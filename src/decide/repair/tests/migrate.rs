@@ -54,7 +54,7 @@ fn sets_tag(steps: &[NextStep], tag: &str) -> bool {
 
 impl Case {
     fn use_chart(&mut self) {
-        self.world.observed.membership = Fact::Unknown("no Raft".to_owned());
+        self.world.observed.membership = Fact::not_read("no Raft");
         self.world.cluster().chart = Some(Chart {
             selector: String::new(),
             headless_service: String::new(),

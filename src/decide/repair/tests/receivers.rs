@@ -58,8 +58,7 @@ fn an_expired_marker_clears_no_server_that_can_have_copied_the_snapshot() {
 fn a_leader_that_does_not_report_the_marker_halts_the_cancellation() {
     let decision = compare(&[Some(false); 3], 60, |it| {
         it.world.lead(1);
-        it.markers
-            .insert(pod(1), Fact::Unknown("timeout".to_owned()));
+        it.markers.insert(pod(1), Fact::not_read("timeout"));
     });
     assert!(
         matches!(&decision, Decision::Fail(it) if it.message.contains("prod-1 does not report")),
