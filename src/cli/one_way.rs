@@ -4,7 +4,7 @@ use std::{ffi::OsString, str::FromStr};
 
 use clap::error::ErrorKind;
 
-use crate::model::{one_way_limit::OneWayLimit, version::Version};
+use crate::model::{missing_flag::MissingFlag, one_way_limit::OneWayLimit, version::Version};
 
 /// The value of a flag that was given without one.
 pub(super) const SWITCHED_ON: &str = "true";
@@ -43,7 +43,7 @@ pub(super) fn reject_detached_limit(arguments: &[OsString]) -> Result<(), clap::
     limit.map_or(Ok(()), |limit: OneWayLimit| {
         let message = format!(
             "the value of --accept-one-way must follow an equals sign; write {}\n",
-            limit.flag()
+            MissingFlag::AcceptOneWay(Some(limit))
         );
         Err(clap::Error::raw(ErrorKind::NoEquals, message))
     })

@@ -150,8 +150,13 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
             return Err(failed(ExitCode::Unreachable, why));
         }
     }
-    if let [_, ..] = session.missing_flags.as_slice() {
-        let flags = session.missing_flags.join(" ");
+    if !session.missing_flags.is_empty() {
+        let flags: Vec<String> = session
+            .missing_flags
+            .iter()
+            .map(ToString::to_string)
+            .collect();
+        let flags = flags.join(" ");
         let message = format!("baoctl cannot send a token to {cluster} without {flags}");
         return Err(Error::new(ExitCode::Usage, message).hint(format!("Pass {flags}")));
     }

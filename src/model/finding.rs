@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     check::CheckId,
     command::Command,
+    missing_flag::MissingFlag,
     next_step::{self, NextStep},
     waiver::Waiver,
 };
@@ -35,7 +36,8 @@ pub struct Finding {
     /// The command-line flags that would resolve this finding, with a suggested value if a flag
     /// takes one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub missing_flags: Vec<String>,
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub missing_flags: Vec<MissingFlag>,
     /// Whether the finding is a doubt: the change may cause an outage, a loss or an irreversible step,
     /// or may not take effect. It stops the command, unless a person accepts it or a flag waives it.
     #[serde(default, rename = "doubt", skip_serializing_if = "std::ops::Not::not")]
@@ -126,8 +128,8 @@ impl Finding {
 
     /// Adds a flag, with its value, that resolves the finding.
     #[must_use]
-    pub(crate) fn needs(mut self, flag: &str) -> Self {
-        self.missing_flags.push(flag.to_owned());
+    pub(crate) fn needs(mut self, flag: MissingFlag) -> Self {
+        self.missing_flags.push(flag);
         self
     }
 

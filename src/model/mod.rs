@@ -48,6 +48,7 @@ pub(crate) mod last_result;
 mod lenient;
 pub(crate) mod log_cause;
 pub(crate) mod login_failure;
+pub mod missing_flag;
 pub mod names;
 pub mod nearest;
 pub mod next_step;

@@ -6,15 +6,11 @@ use super::version::Version;
 
 /// The last minor version to which the user accepts an irreversible upgrade.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct OneWayLimit((u64, u64));
+pub struct OneWayLimit((u64, u64));
 
 impl OneWayLimit {
     pub(crate) const fn of(version: &Version) -> Self {
         Self(version.line())
-    }
-
-    pub(crate) fn flag(self) -> String {
-        format!("--accept-one-way={self}")
     }
 
     pub(crate) fn covers(self, version: &Version) -> bool {

@@ -6,6 +6,7 @@ use super::{
     blue_green_run::Until,
     check::CheckId,
     command::Command,
+    missing_flag::MissingFlag,
     names::ClusterRef,
     one_way_limit::OneWayLimit,
     record::RunRecord,
@@ -124,7 +125,9 @@ impl<'a> UpgradeLine<'a> {
             .optional("--image", self.image.filter(|_| names_target));
         let waived = self.waivers.iter().fold(command, |command, waiver| {
             match (waiver, self.one_way_limit) {
-                (Waiver::AcceptOneWay, Some(limit)) => command.arg(limit.flag()),
+                (Waiver::AcceptOneWay, Some(limit)) => {
+                    command.arg(MissingFlag::AcceptOneWay(Some(limit)))
+                }
                 (Waiver::IgnoreCheck(id), _) if *id != CheckId::TrialServer => {
                     command.flag("--ignore-check", id)
                 }

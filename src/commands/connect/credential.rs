@@ -21,12 +21,14 @@ use crate::{
     },
     error::Error,
     input,
-    model::{cluster::Cluster, exit_code::ExitCode, names::is_name, waiver::Waiver},
+    model::{
+        cluster::Cluster, exit_code::ExitCode, missing_flag::MissingFlag, names::is_name,
+        waiver::Waiver,
+    },
 };
 
 /// Where Kubernetes mounts the token of a pod's ServiceAccount.
 const POD_TOKEN: &str = "/var/run/secrets/kubernetes.io/serviceaccount/token";
-const TOKEN_FLAG: &str = "--token-file FILE";
 
 type Source = TokenSource<AccountJwt<SystemClock>>;
 
@@ -51,7 +53,7 @@ pub(super) struct Credential {
     /// `bao login`. It applies to `spare` if there is one, and otherwise to `source`.
     pub(super) scope: Option<Box<TokenScope>>,
     /// The flags that the user must add before a token can be sent.
-    pub(super) missing_flags: Vec<&'static str>,
+    pub(super) missing_flags: Vec<MissingFlag>,
 }
 
 impl From<Source> for Credential {
@@ -77,7 +79,7 @@ impl From<ImplicitToken> for Credential {
                 ..TokenSource::Given { token, source }.into()
             },
             ImplicitToken::Withheld(why) => Self {
-                missing_flags: vec![TOKEN_FLAG],
+                missing_flags: vec![MissingFlag::TokenFile],
                 ..TokenSource::Withheld(why).into()
             },
         }
@@ -148,13 +150,13 @@ pub(super) async fn choose(
     }
     let mut missing_flags = match &credential {
         Some(credential) => credential.missing_flags.clone(),
-        None => vec![TOKEN_FLAG],
+        None => vec![MissingFlag::TokenFile],
     };
     let mut why =
         "no token was found; run `bao login`, set BAO_TOKEN, or pass --token-file or --auth-role";
     if lacks_plain_http_consent {
         why = "the servers do not use TLS, so sending them a token requires --allow-plain-http";
-        missing_flags.push("--allow-plain-http");
+        missing_flags.push(MissingFlag::AllowPlainHttp);
         credential = None;
     }
     let why = match (credential, waivers) {

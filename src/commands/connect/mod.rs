@@ -43,10 +43,10 @@ use crate::{
     k8s::{self, ClusterIdentity, Direct, Kube, OperatorAccount, PortForward},
     model::{
         cluster::Cluster,
-        endpoint::Caller,
-        endpoint::{DEFAULT_PORT, Endpoints, Route},
+        endpoint::{Caller, DEFAULT_PORT, Endpoints, Route},
         exit_code::ExitCode,
         intent::StepDownVia,
+        missing_flag::MissingFlag,
         names::ClusterRef,
         workload::Pod,
     },
@@ -315,7 +315,7 @@ impl KubeSession<SystemClock> {
             matches!(credential.spare, Some(TokenSource::Given { .. }));
         session.token_conditions = token_conditions;
         session.nodes.keep_spare(credential.spare);
-        session.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| "--ca-cert FILE"));
+        session.missing_flags = Vec::from_iter(no_trust.as_ref().map(|_| MissingFlag::CaCert));
         session.missing_flags.extend(credential.missing_flags);
         session.ca_source = ca.map(|ca| ca.name);
         session.access.no_trust = no_trust.as_ref().map(|error| error.body().message);

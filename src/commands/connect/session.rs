@@ -20,8 +20,9 @@ use crate::{
     k8s::{self, Kube, OperatorAccount, RequestCounts},
     model::{
         cluster::Cluster, command::Command, endpoint::Caller, exit_code::ExitCode,
-        intent::StepDownVia, names::Pool, next_step::NextStep, platform::ApiGroup,
-        pod_client::PodClients, rights::ClusterKind, runner::Runner, trial::PassedTrial,
+        intent::StepDownVia, missing_flag::MissingFlag, names::Pool, next_step::NextStep,
+        platform::ApiGroup, pod_client::PodClients, rights::ClusterKind, runner::Runner,
+        trial::PassedTrial,
     },
     ports::{
         BaoNodes as _, Checkpoints, Clock, Freshness, PortError, Workloads as _, of_requests,
@@ -110,7 +111,7 @@ pub(crate) struct Session<T, C> {
     /// The error from loading the servers' CA, if that failed. No server is contacted in that case.
     pub(crate) no_trust: Option<Error>,
     /// The flags that the user must add before baoctl can reach the servers or send them a token.
-    pub(crate) missing_flags: Vec<&'static str>,
+    pub(crate) missing_flags: Vec<MissingFlag>,
     pub(crate) clients: PodClients,
     pub(crate) caller: Caller,
     /// The sessions of a guided upgrade share this.
@@ -440,7 +441,7 @@ impl<T, C> Session<T, C> {
             as_operator: self.as_operator(),
             maintenance: self.maintenance(),
             caller: self.caller,
-            lacks_plain_http_consent: self.missing_flags == ["--allow-plain-http"],
+            lacks_plain_http_consent: self.missing_flags == [MissingFlag::AllowPlainHttp],
             is_simulated: self.is_simulated,
             ..Intent::new(self.cluster.reference.clone())
         }

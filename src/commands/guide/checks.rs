@@ -18,6 +18,7 @@ use crate::{
         check::CheckId,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
+        missing_flag::MissingFlag,
         next_step::NextStep,
     },
     ui::{document::Document, preflight_table, wording::sentence},
@@ -36,13 +37,12 @@ enum Question {
 
 impl Question {
     fn of(finding: &Finding) -> Option<Self> {
-        let flag = finding.missing_flags.first();
-        match flag.and_then(|it| it.split(' ').next()) {
+        match finding.missing_flags.first() {
             _ if finding.verdict != Verdict::Fail => None,
-            Some("--as-operator") => Some(Self::Impersonation),
-            Some("--allow-downtime") => Some(Self::Downtime),
-            Some("--wait-for-unseal") => Some(Self::ManualUnseal),
-            Some("--snapshot") => Some(Self::Snapshot),
+            Some(MissingFlag::AsOperator) => Some(Self::Impersonation),
+            Some(MissingFlag::AllowDowntime) => Some(Self::Downtime),
+            Some(MissingFlag::WaitForUnseal) => Some(Self::ManualUnseal),
+            Some(MissingFlag::Snapshot(_)) => Some(Self::Snapshot),
             None if finding.id.is_of_token() => Some(Self::Token),
             _ => None,
         }
@@ -215,7 +215,7 @@ impl<E: Environment> Guide<'_, E> {
             .user
             .ask(|it| it.text("Snapshot file:", default, objection))
             .await?;
-        self.answer(&format!("--snapshot {}", expanded(&file).display()));
+        self.answer(MissingFlag::Snapshot(expanded(&file).display().to_string()));
         Ok(())
     }
 
@@ -262,7 +262,7 @@ mod tests {
     }
 
     fn needing(id: &str, flag: &str) -> Finding {
-        Finding::fail(id.into(), "").needs(flag)
+        Finding::fail(id.into(), "").needs(flag.to_owned().into())
     }
 
     #[test]

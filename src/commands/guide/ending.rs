@@ -12,6 +12,7 @@ use crate::{
         command::Command,
         exit_code::ExitCode,
         fact::Fact,
+        missing_flag::MissingFlag,
         next_step::NextStep,
         one_way_limit::OneWayLimit,
         remark,
@@ -51,7 +52,7 @@ impl<E: Environment> Guide<'_, E> {
             .zip(self.to.as_ref())
             .filter(|(a, b)| is_one_way(a, b) || may_be_one_way(self.versions, a, b))
         {
-            flags = flags.with(OneWayLimit::of(to).flag());
+            flags = flags.with(MissingFlag::AcceptOneWay(Some(OneWayLimit::of(to))));
         }
         let tagged = |image| image_version::by_tag(image, &seen.observed);
         let is_declared = seen.template_image().and_then(tagged).is_some()

@@ -20,6 +20,7 @@ use crate::{
         command::Command,
         exit_code::ExitCode,
         fleet::FleetStrategy,
+        missing_flag::MissingFlag,
         next_step::NextStep,
         rights::{Purpose, policy_json, policy_needs},
         workload::Pod,
@@ -28,7 +29,7 @@ use crate::{
     ui::wording::sentence,
 };
 
-const PLAIN_HTTP: &str = "--allow-plain-http";
+const PLAIN_HTTP: MissingFlag = MissingFlag::AllowPlainHttp;
 
 /// The limit for the requests that classify, create or revoke a token.
 const REQUESTS: Duration = Duration::from_secs(20);

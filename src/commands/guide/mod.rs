@@ -354,7 +354,7 @@ impl<E: Environment> Guide<'_, E> {
         ended
     }
 
-    fn answer(&mut self, flag: &str) {
+    fn answer(&mut self, flag: impl std::fmt::Display) {
         self.typed = self.typed.clone().with(flag);
     }
 

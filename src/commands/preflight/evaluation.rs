@@ -39,6 +39,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict, update},
         intent::{DriverChange, OrderChoice, StepDownVia},
+        missing_flag::MissingFlag,
         names::PodName,
         observation::Observation,
         one_way_limit::OneWayLimit,
@@ -323,7 +324,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         }
         // With a directory, a pipeline can repeat the command.
         let directory = file.rsplit_once('/').map_or(".", |it| it.0);
-        Some(finding.needs(&format!("--snapshot {directory}/")))
+        Some(finding.needs(MissingFlag::Snapshot(format!("{directory}/"))))
     }
 
     /// Reports a snapshot that was lost during an interruption, while the run can still stop.

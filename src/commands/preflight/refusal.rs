@@ -6,6 +6,7 @@ use crate::{
         check::CheckId,
         exit_code::ExitCode,
         finding::{Finding, Verdict, reported},
+        missing_flag::MissingFlag,
         next_step::NextStep,
     },
 };
@@ -45,12 +46,7 @@ fn flags_for(findings: &[Finding]) -> Vec<&str> {
     let stops = |id| findings.iter().any(|it| it.id == id && it.verdict.stops());
     let (mut flags, causes) = (Vec::new(), stopping_findings(findings));
     for (finding, _) in causes {
-        flags.extend(
-            finding
-                .missing_flags
-                .iter()
-                .filter_map(|it| it.split([' ', '=']).next()),
-        );
+        flags.extend(finding.missing_flags.iter().map(MissingFlag::name));
         flags.extend((finding.id == CheckId::AuthLogin).then_some("--auth-role"));
     }
     if stops(CheckId::BaoTls) && !stops(CheckId::WorkloadReplicasReady) {

@@ -16,6 +16,7 @@ use crate::{
         command::Command,
         exit_code::ExitCode,
         halt::HaltReason,
+        missing_flag::MissingFlag,
         next_step::NextStep,
         node::NodeView,
         repair::{Goal, Method, Repair},
@@ -143,14 +144,14 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         }
     }
 
-    async fn find_missing_flags(&self, view: &View) -> Vec<&'static str> {
+    async fn find_missing_flags(&self, view: &View) -> Vec<MissingFlag> {
         let (session, lock) = (self.session, &self.arguments.lock);
         let mut flags = Vec::new();
         if view.leader().is_some() && self.needs_token() {
-            flags.extend(session.missing_flags.iter().copied());
+            flags.extend(session.missing_flags.iter().cloned());
         }
         let is_root = session.nodes.has_refused_root_token();
-        flags.extend(is_root.then_some("--allow-root-token"));
+        flags.extend(is_root.then_some(MissingFlag::AllowRootToken));
         if session.cluster.platform().has_admission_lock()
             && lock.as_operator.is_none()
             && !lock.maintenance_override
@@ -159,13 +160,13 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 Err(PortError::Denied { .. })
             )
         {
-            flags.push("--as-operator");
+            flags.push(MissingFlag::AsOperator);
         }
         flags
     }
 
     /// Converts a failure to an error. If flags were `missing`, one of its commands has all of them.
-    fn error(&self, failure: Failure, missing: &[&str]) -> Error {
+    fn error(&self, failure: Failure, missing: &[MissingFlag]) -> Error {
         let error = self.explained(failure);
         let suggestions = self.suggestions.borrow();
         let is_own =
@@ -292,7 +293,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     pub(super) async fn halted(
         &self,
         failure: Failure,
-        missing: &[&str],
+        missing: &[MissingFlag],
     ) -> (UpgradeResult, Option<Repair>) {
         let keeps_code = matches!(failure, Failure::Lease(_) | Failure::Stopped(_));
         let error = self.error(failure, missing);

@@ -18,6 +18,7 @@ use crate::{
         exit_code::ExitCode,
         halt::{HaltReason, before_container_log},
         last_result::{LastResult, SYNC_AGAIN, StoredResult},
+        missing_flag::MissingFlag,
         names::ClusterRef,
         next_step::NextStep,
         redact::redacted,
@@ -213,7 +214,7 @@ fn last_step(request: &Request, document: Option<&Document>) -> NextStep {
     // The key holders would come in vain for a change that no answer makes acceptable.
     let needs_keys = stops
         .iter()
-        .any(|it| it.missing_flags == ["--wait-for-unseal"])
+        .any(|it| it.missing_flags == [MissingFlag::WaitForUnseal])
         && stops.iter().all(|it| !it.missing_flags.is_empty());
     // A leader whose seal has lost its credential saves no snapshot, and only the restart replaces that.
     let halt = result.and_then(|it| it.halt.as_ref());

@@ -21,7 +21,7 @@ use crate::{
     },
     error::Error,
     model::{
-        finding::Finding, next_step::NextStep, observation::Observation,
+        finding::Finding, missing_flag::MissingFlag, next_step::NextStep, observation::Observation,
         one_way_limit::OneWayLimit, plan::Plan, record::RunRecord, remark::UNCHANGED,
     },
     ports::Clock,
@@ -101,13 +101,10 @@ fn complete_command<T, C>(
     let has_terminal = prompt::can_ask() && consent != Consent::Standing;
     let missing = missing_flags(upgrade.session, findings);
     let lacks_yes = consent == Consent::Missing && !request.dry_run;
-    let mut names: Vec<&str> = missing
-        .iter()
-        .filter_map(|it| it.split([' ', '=']).next())
-        .collect();
+    let mut names: Vec<&str> = missing.iter().map(|it| it.name()).collect();
     // With that flag, a later commit would seal a server while no key holder is present.
     if names.is_empty() && !(lacks_yes && lacks_only_flags(findings))
-        || names.contains(&"--wait-for-unseal") && !has_terminal
+        || missing.contains(&&MissingFlag::WaitForUnseal) && !has_terminal
     {
         return None;
     }
@@ -120,14 +117,15 @@ fn complete_command<T, C>(
     } else {
         request.typed.clone()
     };
-    if names.contains(&"--token-file") {
+    if missing.contains(&&MissingFlag::TokenFile) {
         typed = typed.without("--no-token");
     }
     // A new value replaces the one that was refused.
-    for name in ["--snapshot", "--accept-one-way"] {
-        if names.contains(&name) {
-            typed = typed.without(name);
-        }
+    for flag in missing
+        .iter()
+        .filter(|it| it.is_snapshot() || it.is_one_way())
+    {
+        typed = typed.without(flag.name());
     }
     names.extend(lacks_yes.then_some("--yes"));
     typed = missing.iter().fold(typed, Typed::with);
@@ -140,7 +138,7 @@ fn complete_command<T, C>(
     {
         typed = typed
             .without("--accept-one-way")
-            .with(OneWayLimit::of(&plan.to).flag());
+            .with(MissingFlag::AcceptOneWay(Some(OneWayLimit::of(&plan.to))));
     }
     let command = typed.again(&plan.cluster);
     let consent = match consent {
@@ -165,14 +163,19 @@ pub(super) fn command_with_version(request: &Request, plan: &Plan) -> Typed {
     }
 }
 
-fn missing_flags<'a, T, C>(session: &Session<T, C>, findings: &'a [Finding]) -> Vec<&'a str> {
-    let mut missing: Vec<&str> = session.missing_flags.clone();
+fn missing_flags<'a, T, C>(
+    session: &'a Session<T, C>,
+    findings: &'a [Finding],
+) -> Vec<&'a MissingFlag> {
+    let mut missing = Vec::from_iter(&session.missing_flags);
     for flag in findings
         .iter()
         .filter(|it| it.verdict.stops())
         .flat_map(|it| &it.missing_flags)
     {
-        missing.extend(Some(flag.as_str()).filter(|it| !missing.contains(it)));
+        if !missing.contains(&flag) {
+            missing.push(flag);
+        }
     }
     missing
 }

@@ -6,6 +6,7 @@ use crate::model::{
     fact::Fact,
     finding::Finding,
     intent::Order,
+    missing_flag::MissingFlag,
     next_step::NextStep,
     rights::HOLDS_ROLLOUT,
     survey::{DryRun, Permission},
@@ -141,7 +142,7 @@ pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
         if !policies.iter().all(is_validation) {
             finding = finding.remedy(ways_through(preflight));
             if !preflight.intent.as_operator && !preflight.intent.maintenance {
-                finding = finding.needs("--as-operator");
+                finding = finding.needs(MissingFlag::AsOperator);
             }
         }
         return finding;

@@ -10,6 +10,7 @@ use crate::{
         cluster::{Backup, Cluster},
         fact::Fact,
         finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
         record::{RunRecord, SnapshotRecord},
         waiver::Waiver,
     },
@@ -168,10 +169,10 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
                 "Pass --snapshot FILE to take a snapshot, or --allow-no-snapshot to upgrade \
                  without one",
             )
-            .needs(&format!(
-                "--snapshot {}.snap",
+            .needs(MissingFlag::Snapshot(format!(
+                "{}.snap",
                 preflight.intent.cluster.name
-            )),
+            ))),
     }
 }
 

@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         check::CheckId, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
-        next_step::NextStep, node::NodeView,
+        missing_flag::MissingFlag, next_step::NextStep, node::NodeView,
     },
 };
 
@@ -87,7 +87,7 @@ pub(super) fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding
                 "Wait for that user to resume the cluster, or pass --end-pause to let this run \
                  take over the pause and end it",
             )
-            .needs("--end-pause"),
+            .needs(MissingFlag::EndPause),
     }
 }
 

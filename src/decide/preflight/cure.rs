@@ -7,6 +7,7 @@ use crate::{
         assessment::{Problem, ProblemId},
         check::{CheckId, Excuse, Need},
         finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
         names::PodName,
     },
 };
@@ -16,8 +17,7 @@ pub(super) fn excuses(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     let (id, is_unknown) = (finding.id, finding.verdict == Verdict::Unknown);
     let has_leader = leadership::leader(&preflight.survey.observed).is_ok();
     // These flags consent to stopping a server, and this one has already stopped.
-    let only_needs_consent = (finding.missing_flags.iter())
-        .any(|it| it == "--allow-downtime" || it == "--wait-for-unseal");
+    let only_needs_consent = (finding.missing_flags.iter()).any(MissingFlag::allows_restart);
     id.is_excused_by(Excuse::Cure)
         || only_needs_consent
         || is_unknown && (id.needs(Need::EveryServer) || id.needs(Need::Standbys))

@@ -5,7 +5,7 @@ use crate::{
     decide::facts::downtime,
     model::{
         budget::DisruptionBudget, check::CheckId, command::Command, fact::Fact, finding::Finding,
-        intent::Order, next_step::NextStep, remark,
+        intent::Order, missing_flag::MissingFlag, next_step::NextStep, remark,
     },
 };
 
@@ -53,7 +53,7 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     match &observed.budget {
         _ if needs_deletion => finding
             .remedy("Pass --allow-downtime to delete each pod instead of evicting it")
-            .needs("--allow-downtime"),
+            .needs(MissingFlag::AllowDowntime),
         Some(budget) => finding.steps([remedy(preflight, budget)]),
         None => finding,
     }

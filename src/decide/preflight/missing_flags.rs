@@ -3,6 +3,7 @@
 use crate::model::{
     check::CheckId,
     finding::{Finding, reported},
+    missing_flag::MissingFlag,
 };
 
 /// Whether only a flag keeps the run from starting, if anything does.
@@ -14,11 +15,10 @@ pub(crate) fn lacks_only_flags(findings: &[Finding]) -> bool {
 
 /// Whether a finding asks only for consent to a restart.
 pub(super) fn needs_consent(finding: &Finding) -> bool {
-    let flags = ["--accept-one-way", "--allow-downtime", "--wait-for-unseal"];
     finding
         .missing_flags
         .iter()
-        .any(|it| flags.iter().any(|flag| it.starts_with(flag)))
+        .any(|it| it.allows_restart() || it.is_one_way())
 }
 
 /// Whether an irreversible upgrade would start if the user consented to it and to its restarts.
@@ -38,7 +38,7 @@ pub(crate) fn against_next_change(findings: &[Finding], has_raft: bool) -> Vec<F
             && !needs_consent(it)
             // A drain is temporary, and only some changes need a snapshot.
             && it.id != CheckId::WorkloadNodeDrain
-            && !it.missing_flags.iter().any(|it| it.starts_with("--snapshot"))
+            && !it.missing_flags.iter().any(MissingFlag::is_snapshot)
             && (has_raft || it.id != CheckId::WorkloadStorage)
     };
     reported(findings)

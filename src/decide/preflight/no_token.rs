@@ -3,7 +3,7 @@
 use super::Preflight;
 use crate::{
     decide::safety::idle,
-    model::{check::CheckId, finding::Finding, waiver::Waiver},
+    model::{check::CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
 };
 
 pub(super) fn finding(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding> {
@@ -28,7 +28,7 @@ pub(super) fn finding(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding>
         CheckId::AuthCapabilities if wants_snapshot => {
             Finding::fail(id, "the requested snapshot requires a token")
                 .remedy("Pass a token with --token-file, or omit --snapshot")
-                .needs("--token-file FILE")
+                .needs(MissingFlag::TokenFile)
         }
         _ => Finding::skipped(id, "this check requires a token"),
     })

@@ -16,6 +16,7 @@ use crate::{
         evidence::Evidence,
         fact::Fact,
         finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
         names::{PodName, Pool},
         next_step::NextStep,
         node::NodeView,
@@ -168,7 +169,7 @@ pub(super) fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
         } else {
             without_key_holders(preflight)
         })
-        .needs("--wait-for-unseal"),
+        .needs(MissingFlag::WaitForUnseal),
         None => Finding::unknown(
             ID,
             "neither the configuration nor a server reports the seal type",

@@ -11,6 +11,7 @@ use crate::{
     model::{
         check::{CheckId, Excuse, When},
         finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
         pending_change::Pending,
     },
 };
@@ -84,9 +85,9 @@ fn may_be_correction(preflight: &Preflight<'_>, subject: &Subject) -> bool {
 pub(super) fn conclude(preflight: &Preflight<'_>, mut finding: Finding) -> Finding {
     let pending = &preflight.survey.evidence.pending;
     let when = finding.id.rules().when;
-    let needs = |flag: &str| finding.missing_flags.iter().any(|it| it.starts_with(flag));
+    let needs = |is_flag: fn(&MissingFlag) -> bool| finding.missing_flags.iter().any(is_flag);
     if matches!(preflight.restart(), Restart::ByScaling | Restart::ByUser)
-        && (needs("--allow-downtime") || needs("--wait-for-unseal"))
+        && needs(MissingFlag::allows_restart)
     {
         return Finding::skipped(finding.id, "baoctl restarts no pod for this change");
     }
@@ -95,8 +96,8 @@ pub(super) fn conclude(preflight: &Preflight<'_>, mut finding: Finding) -> Findi
     }
     // A proposal restarts nothing, so it needs no consent to a restart. Once it is applied, however,
     // any restart can make an upgrade irreversible, so its consent and its snapshot cannot wait.
-    let precedes_apply = needs("--accept-one-way")
-        || needs("--snapshot")
+    let precedes_apply = needs(MissingFlag::is_one_way)
+        || needs(MissingFlag::is_snapshot)
             && !read_only::applies(preflight)
             && irreversible::needs_consent(
                 &preflight.intent.versions,

@@ -7,6 +7,7 @@ use crate::{
         check::{CheckId, Excuse},
         fact::Fact,
         finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
         names::PodName,
         one_way_limit::OneWayLimit,
         pending_change::Pending,
@@ -255,19 +256,16 @@ fn answer(
     let waived = findings
         .iter()
         .filter(|it| it.verdict == Verdict::Skipped && !only_cures);
-    let consent = OneWayLimit::of(&run.target.version).flag();
-    let mut flags: Vec<&str> = waived
+    let consent = MissingFlag::AcceptOneWay(Some(OneWayLimit::of(&run.target.version)));
+    let mut flags: Vec<String> = waived
         .flat_map(|it| &it.missing_flags)
         // The answer already says that the keys are needed, and no pipeline has those.
-        .filter(|it| *it != "--wait-for-unseal")
-        .map(|it| {
-            if it.starts_with("--snapshot") {
-                "--snapshot DIRECTORY"
-            } else {
-                it
-            }
+        .filter(|it| **it != MissingFlag::WaitForUnseal)
+        .chain(is_irreversible.then_some(&consent))
+        .map(|it| match it {
+            MissingFlag::Snapshot(_) => MissingFlag::Snapshot("DIRECTORY".to_owned()).to_string(),
+            _ => it.to_string(),
         })
-        .chain(is_irreversible.then_some(consent.as_str()))
         .collect();
     flags.sort_unstable();
     flags.dedup();

@@ -17,6 +17,7 @@ use crate::{
         backends::{NamespaceSeal, NamespaceSeals},
         check::CheckId,
         finding::Finding,
+        missing_flag::MissingFlag,
         node::NodeView,
         server_config::{Gap, Plugin, SHAMIR, Server},
         version_data::Feature,
@@ -176,7 +177,7 @@ pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
     } else {
         Finding::fail(ID, what)
             .remedy(format!("Follow {GUIDE} instead, or pass --accept-one-way"))
-            .needs("--accept-one-way")
+            .needs(MissingFlag::AcceptOneWay(None))
     })
 }
 
@@ -214,7 +215,7 @@ pub(super) fn namespaces(preflight: &Preflight<'_>) -> Finding {
     if is_unwatched && namespaces.iter().any(|it| !it.is_sealed) {
         Finding::fail(ID, format!("{own}; the restart would seal them"))
             .steps(without_key_holders(preflight))
-            .needs("--wait-for-unseal")
+            .needs(MissingFlag::WaitForUnseal)
     } else if let Some(unchecked) = seals.unchecked().filter(|_| is_unwatched) {
         Finding::unknown(ID, unchecked).into_doubt()
     } else if let Some(unchecked) = seals.unchecked() {

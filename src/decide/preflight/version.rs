@@ -20,6 +20,7 @@ use crate::{
         check::CheckId,
         fact::Fact,
         finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
         next_step::NextStep,
         one_way_limit::OneWayLimit,
         record::RunRecord,
@@ -276,11 +277,11 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
             format!("{what}; baoctl asks you to confirm this separately"),
         );
     }
-    let flag = OneWayLimit::of(to).flag();
+    let flag = MissingFlag::AcceptOneWay(Some(OneWayLimit::of(to)));
     let accepted = limit.map(|it| format!("; you have accepted only upgrades up to {it}"));
     Finding::fail(ID, format!("{what}{}", accepted.unwrap_or_default()))
         .remedy(format!("To accept it, pass {flag}"))
-        .needs(&flag)
+        .needs(flag)
 }
 
 fn one_way(preflight: &Preflight<'_>) -> Finding {

@@ -8,6 +8,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         kube_node::KubeNode,
+        missing_flag::MissingFlag,
         names::Pool,
         next_step::NextStep,
         remark,
@@ -58,7 +59,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
             "Make sure that neither Reloader, Helm nor a sync changes the template until the run \
              ends, and pass --ignore-check {ID}"
         ))
-        .needs(&format!("--ignore-check {ID}"));
+        .needs(MissingFlag::IgnoreCheck(ID));
     }
     if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
         return Finding::fail(
@@ -404,7 +405,7 @@ pub(super) fn downtime(preflight: &Preflight<'_>, workload: &Workload) -> Findin
             "the cluster has only one voter, so it is unavailable while that voter restarts",
         )
         .remedy("Pass --allow-downtime to accept the downtime")
-        .needs("--allow-downtime"),
+        .needs(MissingFlag::AllowDowntime),
         (1, true) => Finding::warn(
             CheckId::WorkloadDowntime,
             format!(
@@ -418,7 +419,7 @@ pub(super) fn downtime(preflight: &Preflight<'_>, workload: &Workload) -> Findin
              each restarts",
         )
         .remedy("Pass --allow-downtime, or scale the cluster to three replicas first")
-        .needs("--allow-downtime"),
+        .needs(MissingFlag::AllowDowntime),
         (2, true) => Finding::warn(
             CheckId::WorkloadDowntime,
             format!(
