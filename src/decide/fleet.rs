@@ -12,6 +12,7 @@ use super::{
 use crate::model::{
     assessment::Assessment,
     evidence::Evidence,
+    evidence_line,
     exit_code::ExitCode,
     fact::Fact,
     fleet::ClusterId,
@@ -191,7 +192,9 @@ pub(super) fn healthy(assessment: &Assessment) -> Result<(), Unhealthy> {
         .join("; ");
     let mut unhealthy = Unhealthy::new(code, why);
     for problem in problems {
-        unhealthy.evidence.extend(problem.evidence.iter().cloned());
+        unhealthy
+            .evidence
+            .extend(evidence_line::texts(&problem.evidence));
         unhealthy
             .next_steps
             .extend(problem.next_steps.iter().cloned());

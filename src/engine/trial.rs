@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         destination::Purpose,
-        halt::log_evidence,
+        evidence_line::EvidenceLine,
         probe::Target,
         repair::SealKey,
         trial::{
@@ -372,7 +372,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                         .request(async { Ok(self.pod.init_log(name).await) })
                         .await;
                     let error = log::last_messages(&lines.unwrap_or_default()).join(" ");
-                    let line = log_evidence(Some(name), &error);
+                    let line = EvidenceLine::log(Some(name), &error).to_string();
                     match &mut outcome {
                         _ if error.is_empty() => {}
                         Outcome::NotRun(why) => *why = format!("{why}: {line}"),

@@ -3,8 +3,8 @@
 use serde::{Serialize, Serializer};
 
 use super::{
-    cluster_health::ClusterHealth, last_result::LastResult, log_cause::LogCause, names::PodName,
-    next_step::NextStep, raft::Membership, version::Version,
+    cluster_health::ClusterHealth, evidence_line::EvidenceLine, last_result::LastResult,
+    log_cause::LogCause, names::PodName, next_step::NextStep, raft::Membership, version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.
@@ -170,7 +170,8 @@ pub(crate) struct Problem {
     /// What is wrong, in one sentence.
     pub(crate) message: String,
     /// What the servers reported or logged.
-    pub(crate) evidence: Vec<String>,
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub(crate) evidence: Vec<EvidenceLine>,
     /// Whether the problem can resolve without intervention.
     pub(crate) may_clear: bool,
     /// What to do, in order.
@@ -211,11 +212,14 @@ impl Problem {
 
     /// The evidence, as notes, followed by the next steps.
     pub(crate) fn advice(&self) -> impl Iterator<Item = NextStep> {
-        (self.evidence.iter().map(NextStep::note)).chain(self.next_steps.iter().cloned())
+        (self.evidence.iter().map(NextStep::from)).chain(self.next_steps.iter().cloned())
     }
 
-    pub(crate) fn evidence(mut self, lines: impl IntoIterator<Item = String>) -> Self {
-        self.evidence.extend(lines);
+    pub(crate) fn evidence(
+        mut self,
+        lines: impl IntoIterator<Item = impl Into<EvidenceLine>>,
+    ) -> Self {
+        self.evidence.extend(lines.into_iter().map(Into::into));
         self
     }
 

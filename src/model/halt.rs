@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{
+    evidence_line::EvidenceLine,
     exit_code::ExitCode,
     halt_cause::HaltCause,
     lenient,
@@ -31,55 +32,13 @@ pub struct Halt {
     /// A description of what went wrong.
     pub message: String,
     /// Lines of evidence, such as Kubernetes events and recent log lines.
-    pub evidence: Vec<String>,
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub evidence: Vec<EvidenceLine>,
     /// What to do next, as lines of text.
     pub next: Vec<String>,
     /// What to do next, as structured steps with the same content as `next`.
     #[serde(default, skip_serializing_if = "<[_]>::is_empty")]
     pub next_steps: Box<[NextStep]>,
-}
-
-const POD_STATE: &str = "pod: ";
-const OWN_LOG: &str = "log: ";
-const CONTAINER_LOG: &str = "log of ";
-
-/// Formats a log line as evidence. `container` is `None` for the server's or the hook's own log.
-pub(crate) fn log_evidence(container: Option<&str>, line: &str) -> String {
-    match container {
-        Some(container) => format!("{CONTAINER_LOG}{container}: {line}"),
-        None => format!("{OWN_LOG}{line}"),
-    }
-}
-
-/// Whether [`log_evidence`] wrote this line.
-pub(crate) fn is_log_evidence(line: &str) -> bool {
-    line.starts_with(OWN_LOG) || line.starts_with(CONTAINER_LOG)
-}
-
-/// The text before any line that [`log_evidence`] wrote for another container than the server's. Such a
-/// container can print a secret in any form.
-pub(crate) fn before_container_log(text: &str) -> &str {
-    let is_label = |(at, _): &(usize, &str)| {
-        let name = text[at + CONTAINER_LOG.len()..].split_once(": ");
-        (*at == 0 || text[..*at].ends_with(": ")) && name.is_some_and(|it| !it.0.contains(' '))
-    };
-    let label = text.match_indices(CONTAINER_LOG).find(is_label);
-    label.map_or(text, |(at, _)| text[..at].trim_end_matches(": "))
-}
-
-/// Formats a pod's state as evidence. The public types store evidence only as text.
-pub(crate) fn pod_evidence(state: &str) -> String {
-    format!("{POD_STATE}{state}")
-}
-
-/// The pod's state, if [`pod_evidence`] wrote this line.
-pub(crate) fn pod_state_in(line: &str) -> Option<&str> {
-    line.strip_prefix(POD_STATE)
-}
-
-/// A line of evidence without the label that names its source.
-pub(crate) fn without_label(line: &str) -> &str {
-    line.split_once(": ").map_or(line, |(_, text)| text)
 }
 
 impl Halt {
@@ -136,7 +95,7 @@ impl Halt {
 
     /// Adds a line of evidence.
     #[must_use]
-    pub fn evidence(mut self, line: impl Into<String>) -> Self {
+    pub fn evidence(mut self, line: impl Into<EvidenceLine>) -> Self {
         self.evidence.push(line.into());
         self
     }

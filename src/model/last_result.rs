@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{exit_code::ExitCode, next_step::NextStep};
+use super::{evidence_line::EvidenceLine, exit_code::ExitCode, next_step::NextStep};
 
 /// The result of the last unattended upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,7 +88,7 @@ impl StoredResult {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::halt::{before_container_log, log_evidence};
+    use crate::model::evidence_line::before_container_log;
 
     const STORED: &str = r#"{"since":"2027-01-04T18:16:05Z","exitCode":3,"reason":"file storage",
         "nextSteps":[{"description":"Restart","command":{"program":"kubectl","args":["delete","pod","prod-0"]}}],
@@ -126,7 +126,7 @@ mod tests {
 
     #[test]
     fn the_output_of_another_container_is_not_stored() {
-        let line = log_evidence(Some("plug"), "+ wget --header 'X-Api: 9f8e'");
+        let line = EvidenceLine::log(Some("plug"), "+ wget --header 'X-Api: 9f8e'").to_string();
         assert_eq!(before_container_log(&line), "");
         assert_eq!(
             before_container_log(&format!("plug exits with code 1: {line}")),

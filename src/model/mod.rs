@@ -30,6 +30,7 @@ pub(crate) mod dead_servers;
 pub(crate) mod destination;
 pub(crate) mod endpoint;
 pub(crate) mod evidence;
+pub mod evidence_line;
 pub mod exit_code;
 pub mod explanation;
 pub mod fact;

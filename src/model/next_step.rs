@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::command::Command;
+use super::{command::Command, evidence_line::EvidenceLine, lenient};
 
 /// One piece of advice, with the command that carries it out if there is one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,6 +16,35 @@ pub struct NextStep {
     /// The command to run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub command: Option<Command>,
+    /// What the step is, unless it is advice.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub kind: Option<StepKind>,
+}
+
+/// A step that does not say what to do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum StepKind {
+    /// It quotes the log of a container.
+    Log,
+    /// It lists details, which a short report omits.
+    Detail,
+    /// It says that the command changed nothing. Any later step is about the consequences.
+    Unchanged,
+}
+
+impl From<&EvidenceLine> for NextStep {
+    fn from(line: &EvidenceLine) -> Self {
+        Self {
+            kind: line.is_log().then_some(StepKind::Log),
+            ..Self::note(line.to_string())
+        }
+    }
 }
 
 impl NextStep {
@@ -25,6 +54,7 @@ impl NextStep {
         Self {
             description: description.into(),
             command: Some(command),
+            kind: None,
         }
     }
 
@@ -33,6 +63,22 @@ impl NextStep {
         Self {
             description: description.into(),
             command: None,
+            kind: None,
+        }
+    }
+
+    pub(crate) fn detail(description: impl Into<String>) -> Self {
+        Self {
+            kind: Some(StepKind::Detail),
+            ..Self::note(description)
+        }
+    }
+
+    /// The step that ends the remedies of a refusal. `besides` names what the command has changed earlier.
+    pub(crate) fn unchanged(besides: &str) -> Self {
+        Self {
+            kind: Some(StepKind::Unchanged),
+            ..Self::note(format!("This command changed nothing{besides}"))
         }
     }
 

@@ -12,9 +12,6 @@ use super::{
     finding::{Finding, Verdict},
 };
 
-/// Begins the step of a refusal that ends its remedies. Any later step is about the consequences.
-pub(crate) const UNCHANGED: &str = "This command changed nothing";
-
 pub(crate) const ACCEPTED: &str = "you accepted";
 pub(crate) const DELETES_PODS: &str = "with --allow-downtime, baoctl deletes each pod instead";
 pub(crate) const STAYS_SEALED: &str = "each new pod stays sealed until you unseal it";
@@ -30,7 +27,6 @@ pub(crate) const RUN_WAITS: &str = "; the run waits until this is resolved";
 pub(crate) const NO_BUDGET: &str = "the cluster's pods have no PodDisruptionBudget";
 /// The start of the answer of `preflight -f`.
 pub(crate) const RESTARTS: &str = "the upgrade restarts";
-pub(crate) const REVIEW: &str = "Review";
 pub(crate) const DATA_DATE: &str = "version data as of";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -6,7 +6,8 @@ use std::{
 };
 
 use crate::model::{
-    cluster_health::ClusterHealth, fleet::ClusterId, names::PodName, next_step::NextStep,
+    cluster_health::ClusterHealth, evidence_line, fleet::ClusterId, names::PodName,
+    next_step::NextStep,
 };
 
 use super::{
@@ -60,7 +61,13 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
     if let Some(halt) = &run.halt {
         let title = format!("halted, {}: {}", halt.reason.code(), halt.message);
         writeln!(out, "\n{}", look.line("", Tone::Bad, &title))?;
-        section(out, look, "Evidence", Tone::Normal, &halt.evidence)?;
+        section(
+            out,
+            look,
+            "Evidence",
+            Tone::Normal,
+            &evidence_line::texts(&halt.evidence),
+        )?;
     } else {
         if let Some(body) = &run.error {
             writeln!(out)?;
@@ -97,7 +104,11 @@ pub fn failure(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
 pub(crate) fn member_failure(cluster: ClusterId, run: &UpgradeResult) -> MemberFailure {
     MemberFailure {
         cluster,
-        evidence: run.halt.iter().flat_map(|it| it.evidence.clone()).collect(),
+        evidence: run
+            .halt
+            .iter()
+            .flat_map(|it| evidence_line::texts(&it.evidence))
+            .collect(),
         cluster_state: run.health.iter().flat_map(cluster_state).collect(),
         progress: so_far(run),
     }

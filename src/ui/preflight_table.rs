@@ -9,6 +9,7 @@ use crate::model::{
     check::CheckId,
     exit_code::ExitCode,
     finding::{Finding, Verdict, reported},
+    next_step::StepKind,
     remark::{self, Remark},
 };
 
@@ -45,7 +46,7 @@ impl Digest {
                 shown.message = remark::without_advisory_ids(&shown.message);
                 shown
                     .next_steps
-                    .retain(|it| !it.description.starts_with(remark::REVIEW));
+                    .retain(|it| it.kind != Some(StepKind::Detail));
             }
             match remark::of(finding, all).filter(|_| !is_whole) {
                 None => digest.findings.push(shown),
@@ -200,7 +201,7 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
     let mut is_consequence = false;
     error.next_steps.retain(|step| {
         let is_new = is_consequence || step.command.is_some() && !shown.contains(&step);
-        is_consequence |= step.description.starts_with(remark::UNCHANGED);
+        is_consequence |= step.kind == Some(StepKind::Unchanged);
         is_new
     });
     error.hint = crate::model::next_step::paragraph(&error.next_steps);

@@ -3,6 +3,7 @@
 use crate::{
     event::{Event, EventKind},
     model::{
+        evidence_line,
         exit_code::ExitCode,
         finding::{Finding, Verdict},
         fleet::{MemberReport, MemberState},
@@ -114,7 +115,8 @@ impl Report {
         let cases = names.into_iter().map(|name| {
             let case = Case::new("pods", name.as_str());
             if let Some(halt) = result.halt.as_ref().filter(|_| halted == Some(name)) {
-                let advice = halt.evidence.iter().chain(&halt.next);
+                let evidence = evidence_line::texts(&halt.evidence);
+                let advice = evidence.iter().chain(&halt.next);
                 let advice: Vec<&str> = advice.map(String::as_str).collect();
                 return Case {
                     end: End::Failed(halt.reason.code()),

@@ -245,6 +245,7 @@ impl Suggestions {
         let step = |step: &NextStep| NextStep {
             description: step.description.clone(),
             command: step.command.clone().map(|command| self.command(command)),
+            kind: step.kind,
         };
         steps.iter().map(step).collect()
     }

@@ -15,10 +15,7 @@ use crate::{
 ///
 /// The error must make sense on its own, because a dry run and `--quiet` print no findings.
 pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
-    refusal_with(
-        findings,
-        vec![NextStep::note("This command changed nothing")],
-    )
+    refusal_with(findings, vec![NextStep::unchanged("")])
 }
 
 /// Like `refusal`, with the steps in `last` after the remedies.

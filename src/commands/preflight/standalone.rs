@@ -13,8 +13,8 @@ use crate::{
     model::{
         check::CheckId,
         command::Command,
+        evidence_line::before_container_log,
         finding::{Finding, Verdict},
-        halt::before_container_log,
         names::ClusterRef,
         next_step::NextStep,
         observation::Observation,

@@ -155,6 +155,7 @@ pub(crate) fn after_run(steps: &[NextStep], observed: &Observation, user: &str) 
     let step = |it: &NextStep| NextStep {
         description: it.description.clone(),
         command: it.command.clone().map(complete),
+        kind: it.kind,
     };
     steps.iter().map(step).collect()
 }
@@ -202,6 +203,7 @@ impl Admission<'_> {
         NextStep {
             description: step.description.clone(),
             command: step.command.clone().map(complete),
+            kind: None,
         }
     }
 

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     k8s::Redactor,
-    model::{exit_code::ExitCode, halt::is_log_evidence},
+    model::{evidence_line::EvidenceLine, exit_code::ExitCode},
     ui::{
         document::{Document, MissingPart, SupportBundle},
         outcome,
@@ -94,7 +94,11 @@ impl Contents {
 /// Removes the log lines that a halt quotes as evidence.
 fn remove_log_lines(value: &mut Value) {
     if let Some(Value::Array(lines)) = value.get_mut("evidence") {
-        lines.retain(|line| !line.as_str().is_some_and(is_log_evidence));
+        lines.retain(|line| {
+            !line
+                .as_str()
+                .is_some_and(|it| EvidenceLine::from(it).is_log())
+        });
     }
     if let Value::Object(fields) = value {
         fields.values_mut().for_each(remove_log_lines);

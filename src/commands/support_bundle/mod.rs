@@ -37,10 +37,9 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         fact::Fact,
-        halt::is_log_evidence,
         intent::{DriverChange, StepDownVia},
         names::PodName,
-        next_step,
+        next_step::{self, StepKind},
         node::NodeView,
         version_data::VersionData,
     },
@@ -128,7 +127,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     let mut assessment = status.assessment;
     if arguments.log_lines == 0 {
         for problem in &mut assessment.problems {
-            problem.evidence.retain(|line| !is_log_evidence(line));
+            problem.evidence.retain(|line| !line.is_log());
         }
     }
     let mut status = status.status;
@@ -145,7 +144,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
                 for finding in &mut report.findings {
                     finding
                         .next_steps
-                        .retain(|it| !is_log_evidence(&it.description));
+                        .retain(|it| it.kind != Some(StepKind::Log));
                     finding.remedy = next_step::paragraph(&finding.next_steps);
                 }
             }

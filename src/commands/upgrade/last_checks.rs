@@ -27,7 +27,6 @@ use crate::{
         observation::Observation,
         plan::Plan,
         record::RunRecord,
-        remark::UNCHANGED,
         seal_service::SealTest,
     },
     ports::{Clock, Freshness, Probes as _},
@@ -109,10 +108,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 );
             }
         }
-        let mut last = vec![NextStep::note(format!(
-            "{UNCHANGED}{}",
-            show.besides_replaced()
-        ))];
+        let mut last = vec![NextStep::unchanged(&show.besides_replaced())];
         last.extend(next_restart(
             &checks.reading.evidence.pending,
             &survey.observed,

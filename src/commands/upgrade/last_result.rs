@@ -15,14 +15,14 @@ use crate::{
     k8s::Kube,
     model::{
         command::Command,
+        evidence_line::before_container_log,
         exit_code::ExitCode,
-        halt::{HaltReason, before_container_log},
+        halt::HaltReason,
         last_result::{LastResult, SYNC_AGAIN, StoredResult},
         missing_flag::MissingFlag,
         names::ClusterRef,
-        next_step::NextStep,
+        next_step::{NextStep, StepKind},
         redact::redacted,
-        remark::UNCHANGED,
         runner::SEE_STATUS,
         sanitize::sanitized,
     },
@@ -149,7 +149,7 @@ impl Failure {
     fn steps(&self, is_in_pod: bool) -> Vec<NextStep> {
         let is_status = |it: &Command| it.program == Command::BAOCTL && it.args[0] == "status";
         let advice = self.advice.iter().filter(|it| {
-            !it.description.starts_with(UNCHANGED)
+            it.kind != Some(StepKind::Unchanged)
                 && it.command != self.last.command
                 && (is_in_pod || it.command.is_none())
         });
@@ -164,6 +164,7 @@ impl Failure {
                     LONGEST_REASON,
                 ),
                 command: it.command.clone(),
+                kind: it.kind,
             })
             .filter(|it| !it.description.is_empty())
             .collect()

@@ -22,7 +22,7 @@ use crate::{
     error::Error,
     model::{
         finding::Finding, missing_flag::MissingFlag, next_step::NextStep, observation::Observation,
-        one_way_limit::OneWayLimit, plan::Plan, record::RunRecord, remark::UNCHANGED,
+        one_way_limit::OneWayLimit, plan::Plan, record::RunRecord,
     },
     ports::Clock,
     ui::prompt,
@@ -39,10 +39,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         show: &Show,
     ) -> Result<Option<Error>, Error> {
         let mut last = Vec::from_iter(complete_command(self, plan, findings));
-        last.push(NextStep::note(format!(
-            "{UNCHANGED}{}",
-            show.besides_replaced()
-        )));
+        last.push(NextStep::unchanged(&show.besides_replaced()));
         last.extend(warning);
         match &self.session.no_trust {
             Some(error) => Err(extend_ca_error(error.repeated(), findings, last)),

@@ -13,8 +13,8 @@ use crate::{
         assessment::{Assessment, Problem, ProblemId},
         command::Command,
         evidence::Evidence,
+        evidence_line::EvidenceLine,
         fact::Fact,
-        halt::log_evidence,
         names::PodName,
         next_step::NextStep,
         node::{Health, NodeView},
@@ -220,7 +220,7 @@ impl Context<'_> {
         Some(
             Problem::new(ProblemId::SealMigrationFailed, message)
                 .on([pod.clone()])
-                .evidence([log_evidence(None, line)])
+                .evidence([EvidenceLine::log(None, line)])
                 .steps([NextStep::note(
                     "Restart no server, and do not move the leader. A migration takes about a \
                      second, so first check once more",

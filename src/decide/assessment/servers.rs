@@ -20,8 +20,8 @@ use crate::{
         command::Command,
         connection_failure::ConnectionFailure,
         evidence::{Evidence, TestRead},
+        evidence_line::EvidenceLine,
         fact::Fact,
-        halt::{log_evidence, pod_state_in},
         halt_cause::HaltCause,
         log_cause::LogCause,
         names::{PodName, Pool},
@@ -108,12 +108,13 @@ impl<'a> Context<'a> {
         let health = self.observed.node(name).and_then(|it| it.health.known());
         let awaits_keys = health.is_some_and(|it| it.initialized && it.keys.is_some());
         if is_symptom && !awaits_keys && problem.logged.is_none() {
-            let is_new =
-                |it: &String| pod_state_in(it).is_none_or(|state| !problem.message.contains(state));
+            let is_new = |it: &EvidenceLine| !matches!(it, EvidenceLine::PodState(state) if problem.message.contains(state));
             let evidence: Vec<String> = self.unexplained(name).into_iter().filter(is_new).collect();
             problem.evidence.extend(evidence);
         } else if awaits_keys {
-            problem.evidence.extend(self.last_kill(name));
+            problem
+                .evidence
+                .extend(self.last_kill(name).map(EvidenceLine::Other));
         }
         Some(problem)
     }
@@ -226,7 +227,7 @@ impl<'a> Context<'a> {
         let problem = Problem::new(ProblemId::SealStalled, stall_message(pod, seal));
         Some(
             problem
-                .evidence([log_evidence(None, line)])
+                .evidence([EvidenceLine::log(None, line)])
                 .steps(HaltCause::Seal.remedy()),
         )
     }
@@ -360,7 +361,7 @@ impl<'a> Context<'a> {
         let lines = server_log::quotable(self.log(name), logged).into_iter();
         Problem {
             logged: Some((logged.cause, logged.what)),
-            ..problem.evidence(lines.map(|line| log_evidence(None, line)))
+            ..problem.evidence(lines.map(|line| EvidenceLine::log(None, line)))
         }
     }
 

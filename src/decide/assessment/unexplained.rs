@@ -5,12 +5,7 @@ use jiff::SignedDuration;
 use super::servers::Context;
 use crate::{
     decide::facts::{pod_failure, pod_state, server_log},
-    model::{
-        halt::{log_evidence, pod_evidence},
-        names::PodName,
-        node::NodeView,
-        warning::Warning,
-    },
+    model::{evidence_line::EvidenceLine, names::PodName, node::NodeView, warning::Warning},
 };
 
 /// How many Kubernetes warnings to show.
@@ -21,7 +16,7 @@ const RECENT: SignedDuration = SignedDuration::from_mins(2);
 impl Context<'_> {
     /// What Kubernetes reports about a pod now, and the latest errors in the log of its server, or of
     /// the container that keeps the server from starting.
-    pub(crate) fn unexplained(self, name: &PodName) -> Vec<String> {
+    pub(crate) fn unexplained(self, name: &PodName) -> Vec<EvidenceLine> {
         let Some(pod) = self.observed.pod(name) else {
             // Only the StatefulSet's events show why a pod cannot be created.
             let of_set = self.observed.set_of(name).map(|it| &it.warnings);
@@ -41,21 +36,23 @@ impl Context<'_> {
         let log = self.evidence.logs.get(name).map_or(&[][..], Vec::as_slice);
         let is_serving = self.observed.node(name).is_some_and(NodeView::is_unsealed);
         let lines = server_log::latest_errors(log, other.is_some() || !is_serving).into_iter();
-        (state.map(|it| pod_evidence(&it)).into_iter())
+        (state.map(EvidenceLine::PodState).into_iter())
             .chain(events(current))
-            .chain(lines.map(|it| log_evidence(other, it)))
+            .chain(lines.map(|it| EvidenceLine::log(other, it)))
             .collect()
     }
 
     /// The latest errors of a server that is not itself the subject of the problem.
-    pub(super) fn errors_of(self, name: &PodName) -> impl Iterator<Item = String> {
+    pub(super) fn errors_of(self, name: &PodName) -> impl Iterator<Item = EvidenceLine> {
         let recent = server_log::since(self.log(name), self.observed.at - RECENT);
         let lines = server_log::latest_errors(recent, false).into_iter();
-        lines.map(move |it| log_evidence(Some(name.as_str()), it))
+        lines.map(move |it| EvidenceLine::log(Some(name.as_str()), it))
     }
 }
 
-fn events<'a>(warnings: impl IntoIterator<Item = &'a Warning>) -> impl Iterator<Item = String> {
+fn events<'a>(
+    warnings: impl IntoIterator<Item = &'a Warning>,
+) -> impl Iterator<Item = EvidenceLine> {
     let newest = warnings.into_iter().take(WARNINGS);
     newest.map(|it| format!("event: {it}"))
 }

@@ -8,7 +8,8 @@ use crate::{
     model::{
         assessment::{Assessment, Problem, ProblemId, Severity},
         command::Command,
-        halt::{Halt, HaltReason, log_evidence, without_label},
+        evidence_line::EvidenceLine,
+        halt::{Halt, HaltReason},
         halt_cause::HaltCause,
         log_cause::LogCause,
         next_step::NextStep,
@@ -137,17 +138,17 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
         if let Some(seen) = seen.filter(|_| logged.is_none()) {
             logged = Some((seen.cause, seen.what));
             let quoted = server_log::quotable(context.log(name), seen).into_iter();
-            lines = quoted.map(|it| log_evidence(None, it)).collect();
+            lines = quoted.map(|it| EvidenceLine::log(None, it)).collect();
         } else if lines.is_empty() && !diagnosis.is_lasting {
             lines = context.unexplained(name);
         }
     }
     lines.retain(|it| {
-        !halt.message.contains(without_label(it))
+        !halt.message.contains(it.content())
             && !halt
                 .evidence
                 .iter()
-                .any(|shown| it.ends_with(shown.as_str()))
+                .any(|shown| it.to_string().ends_with(&shown.to_string()))
     });
     halt.evidence.extend(lines);
     match (main, logged) {

@@ -11,7 +11,7 @@ use crate::{
     model::{
         assessment::{Assessment, Problem, ProblemId, Severity},
         blocker::Blocker,
-        halt::pod_state_in,
+        evidence_line::EvidenceLine,
         names::PodName,
         next_step::NextStep,
         observation::Observation,
@@ -42,9 +42,10 @@ pub(crate) fn is_cause(problem: &Problem) -> bool {
     use ProblemId::{Empty, NoLeader, Sealed, Unavailable, Withheld};
     match problem.id {
         Withheld => false,
-        Empty | NoLeader | Sealed | Unavailable => {
-            problem.evidence.iter().any(|it| pod_state_in(it).is_none())
-        }
+        Empty | NoLeader | Sealed | Unavailable => problem
+            .evidence
+            .iter()
+            .any(|it| !matches!(it, EvidenceLine::PodState(_))),
         _ => problem.severity != Severity::Warning,
     }
 }

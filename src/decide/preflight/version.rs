@@ -82,7 +82,7 @@ pub(super) fn vulnerable(preflight: &Preflight<'_>) -> Finding {
         return Finding::pass(ID, message);
     }
     let ids = Some(data.advisories(to)).filter(|ids| ids.len() > NAMED_ADVISORIES);
-    let list = ids.map(|ids| NextStep::note(format!("{} {}", remark::REVIEW, ids.join(", "))));
+    let list = ids.map(|ids| NextStep::detail(format!("Review {}", ids.join(", "))));
     Finding::warn(ID, message).remedy(remedy).steps(list)
 }
 

@@ -18,8 +18,9 @@ use crate::{
         action::Action,
         blocker::Blocker,
         check::CheckId,
+        evidence_line::EvidenceLine,
         fact::Fact,
-        halt::{Halt, HaltReason, log_evidence},
+        halt::{Halt, HaltReason},
         log_cause::LogCause,
         names::{PodName, PodRef},
         observation::Observation,
@@ -163,7 +164,7 @@ pub(crate) fn failed_election(pod: &Pod, log: &[String]) -> Option<Halt> {
     let message = format!("{name} was elected, but {}", logged.what);
     let halt = Halt::new(HaltReason::StepDownFailed, message)
         .about(name)
-        .evidence(log_evidence(None, logged.line));
+        .evidence(EvidenceLine::log(None, logged.line));
     Some(Halt {
         cause: logged.cause.origin(),
         ..halt

@@ -17,7 +17,8 @@ use crate::{
     model::{
         backends::{Backend, Backends, MountState},
         check::CheckId,
-        halt::{Halt, HaltReason, log_evidence},
+        evidence_line::EvidenceLine,
+        halt::{Halt, HaltReason},
         names::PodName,
         next_step::NextStep,
         record::RunRecord,
@@ -102,7 +103,7 @@ pub(crate) fn failed_mounts(log: &[String]) -> BTreeSet<String> {
 }
 
 /// The last errors with which mounts failed to load, as evidence for a halt.
-pub(crate) fn errors(log: &[String]) -> Vec<String> {
+pub(crate) fn errors(log: &[String]) -> Vec<EvidenceLine> {
     const SHOWN: usize = 3;
     let starts = (0..log.len())
         .rev()
@@ -110,7 +111,7 @@ pub(crate) fn errors(log: &[String]) -> Vec<String> {
     let lines = starts
         .take(SHOWN)
         .flat_map(|at| server_log::message(&log[at..]));
-    lines.map(|line| log_evidence(None, line)).collect()
+    lines.map(|line| EvidenceLine::log(None, line)).collect()
 }
 
 pub(crate) fn failed_mount(line: &str) -> Option<String> {

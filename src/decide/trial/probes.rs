@@ -1,7 +1,7 @@
 //! Judges the probes that a trial has tried.
 
 use crate::model::{
-    halt::log_evidence,
+    evidence_line::EvidenceLine,
     probe::{Probe, ProbeKind, ProbeRun},
     trial::{Outcome, Stage, Symptom},
 };
@@ -20,7 +20,7 @@ fn failed_command(kind: ProbeKind, run: &ProbeRun) -> Outcome {
     let evidence = run
         .last_line
         .iter()
-        .map(|it| log_evidence(Some("probe"), it));
+        .map(|it| EvidenceLine::log(Some("probe"), it).to_string());
     let failure = format!(
         "its {kind} probe, whose command exits with code {}",
         run.code

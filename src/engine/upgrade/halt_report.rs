@@ -18,7 +18,8 @@ use crate::{
     },
     model::{
         evidence::Evidence,
-        halt::{Halt, HaltReason, log_evidence},
+        evidence_line::EvidenceLine,
+        halt::{Halt, HaltReason},
         observation::Observation,
         record::RunRecord,
     },
@@ -69,7 +70,7 @@ pub(super) async fn evidence<K: Kube, B: Bao, C: Clock>(
         let last = evidence.log.len().saturating_sub(HOOK_LINES);
         let lines = evidence.log[last..].iter();
         halt.evidence
-            .extend(lines.map(|line| log_evidence(None, line)));
+            .extend(lines.map(|line| EvidenceLine::log(None, line)));
     }
     if !halt.is_by_another() {
         on.gathered = examiner

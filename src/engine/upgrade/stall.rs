@@ -90,6 +90,7 @@ fn warning(problem: &Problem, complete: &dyn Fn(Command) -> Command) -> String {
     for NextStep {
         description,
         command,
+        ..
     } in problem.advice().chain(stop)
     {
         lines.push(match command {
