@@ -5,8 +5,10 @@ use serde::{Deserialize, Serialize};
 use super::{
     check::CheckId,
     command::Command,
+    lenient,
     missing_flag::MissingFlag,
     next_step::{self, NextStep},
+    remark::Remark,
     waiver::Waiver,
 };
 
@@ -42,6 +44,13 @@ pub struct Finding {
     /// or may not take effect. It stops the command, unless a person accepts it or a flag waives it.
     #[serde(default, rename = "doubt", skip_serializing_if = "std::ops::Not::not")]
     pub is_doubt: bool,
+    /// What human output needs to know to shorten the finding.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub remark: Option<Remark>,
 }
 
 /// The outcome of a preflight check.
@@ -108,6 +117,7 @@ impl Finding {
             blocked_by: None,
             missing_flags: Vec::new(),
             is_doubt: false,
+            remark: None,
         }
     }
 
@@ -130,6 +140,12 @@ impl Finding {
     #[must_use]
     pub(crate) fn needs(mut self, flag: MissingFlag) -> Self {
         self.missing_flags.push(flag);
+        self
+    }
+
+    #[must_use]
+    pub(crate) const fn remark(mut self, remark: Remark) -> Self {
+        self.remark = Some(remark);
         self
     }
 

@@ -70,7 +70,7 @@ pub mod public_service;
 pub mod raft;
 pub mod record;
 pub(crate) mod redact;
-pub(crate) mod remark;
+pub mod remark;
 pub(crate) mod repair;
 pub(crate) mod replacement;
 pub mod retention;

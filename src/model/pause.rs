@@ -24,6 +24,9 @@ pub struct PauseRequest {
 }
 
 impl PauseRequest {
+    /// The stored reason by which a guided upgrade recognizes its own pause.
+    pub(crate) const GUIDE_WAITS: &str = "a guided upgrade waits for new Helm values";
+
     /// Returns true if `user` may end the pause: they requested it, or they explicitly take it
     /// over.
     #[must_use]

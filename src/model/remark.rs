@@ -1,7 +1,6 @@
 //! The findings that need no action, and that tell the user nothing new. Human output shortens them.
-//!
-//! A recording stores only a finding's ID, verdict and message, so the checks build their messages
-//! from the phrases here.
+
+use serde::{Deserialize, Serialize};
 
 use std::sync::LazyLock;
 
@@ -12,73 +11,81 @@ use super::{
     finding::{Finding, Verdict},
 };
 
-pub(crate) const ACCEPTED: &str = "you accepted";
-pub(crate) const DELETES_PODS: &str = "with --allow-downtime, baoctl deletes each pod instead";
-pub(crate) const STAYS_SEALED: &str = "each new pod stays sealed until you unseal it";
-pub(crate) const NO_TLS: &str = "the servers do not use TLS";
-pub(crate) const NO_OPERATOR: &str = "this cluster is not managed by the operator";
-pub(crate) const GUIDE_WAITS: &str = "a guided upgrade waits for new Helm values";
-pub(crate) const MOUNTS_UNREAD: &str = "the mounts were not read";
 pub(crate) const MOUNTS_BY_LOG: &str =
     "some mounts could not be requested from the new servers, so only their logs were checked";
-pub(crate) const SAME_VERSION: &str = "the version does not change";
-pub(crate) const SAME_PLACEMENT: &str = "their requests and node rules stay the same";
-pub(crate) const RUN_WAITS: &str = "; the run waits until this is resolved";
-pub(crate) const NO_BUDGET: &str = "the cluster's pods have no PodDisruptionBudget";
-/// The start of the answer of `preflight -f`.
-pub(crate) const RESTARTS: &str = "the upgrade restarts";
 pub(crate) const DATA_DATE: &str = "version data as of";
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Remark {
-    /// A risk that the user has accepted with a flag.
-    Accepted(&'static str),
-    /// Something that the run allows for, or that the user has already been told.
+/// What a check knows about its finding, besides the verdict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum Remark {
+    /// The user has accepted an irreversible upgrade.
+    AcceptedOneWay,
+    /// The user has accepted downtime.
+    AcceptedDowntime,
+    /// The user unseals each new pod.
+    ManualUnseal,
+    /// The servers do not use TLS.
+    PlainHttp,
+    /// The run allows for the finding, or the user already knows it.
     Minor,
+    /// The run waits until the finding is resolved.
+    Awaited,
+    /// The check applies only to the operator.
     OtherPlatform,
+    /// The version does not change.
+    SameVersion,
+    /// The token may not read the mounts.
+    MountsUnread,
+    /// The message says what a proposed change would do.
+    Answer,
+}
+
+/// How a report shortens a finding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Brief {
+    /// It names only the risk that the user has accepted with a flag.
+    Accepted(&'static str),
+    Counted,
+    Omitted,
 }
 
 /// Returns `None` if the finding must be shown in full. `all` has the findings of the same report.
-pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Remark> {
-    let says = |phrase| finding.message.contains(phrase);
-    let has_sent_token =
-        || (all.iter()).any(|it| it.id == CheckId::AuthLogin && it.verdict == Verdict::Pass);
-    // A pod that is down has its own warning.
-    let follows_from_pod = || {
-        finding.next_steps.is_empty()
-            && all
-                .iter()
-                .any(|it| it.id == CheckId::WorkloadReplicasReady && it.verdict == Verdict::Warn)
-    };
-    let is_minor = match finding.id {
-        CheckId::VersionVulnerable | CheckId::VersionImageTag | CheckId::ChartBehind => {
-            all.iter().any(|it| it.message == SAME_VERSION)
-        }
-        CheckId::WorkloadReplacement => says(SAME_PLACEMENT),
-        CheckId::WorkloadDisruptionBudget => says(NO_BUDGET) || follows_from_pod(),
-        CheckId::ConfigChanges => finding.next_steps.is_empty() && answer(all).next().is_some(),
-        _ => says(RUN_WAITS) && follows_from_pod(),
-    };
-    if is_minor && finding.verdict == Verdict::Warn {
-        return Some(Remark::Minor);
-    }
-    let risk = match (finding.verdict, finding.id) {
-        (Verdict::Skipped, _) if says(NO_OPERATOR) => return Some(Remark::OtherPlatform),
-        (Verdict::Warn, CheckId::WorkloadTerminationGrace | CheckId::ServiceNotReadyAddresses) => {
-            return Some(Remark::Minor);
-        }
-        (Verdict::Warn, CheckId::ClusterPausedBy) if says(GUIDE_WAITS) => {
-            return Some(Remark::Minor);
-        }
-        (Verdict::Warn, CheckId::VersionOneWayPair) if says(ACCEPTED) => "irreversible upgrade",
-        (Verdict::Warn, CheckId::WorkloadDowntime) if says(ACCEPTED) => "downtime",
-        (Verdict::Warn, CheckId::WorkloadDisruptionBudget) if says(DELETES_PODS) => "downtime",
-        (Verdict::Warn, CheckId::BaoAutoUnseal) if says(STAYS_SEALED) => "manual unsealing",
-        (Verdict::Warn, CheckId::BaoTls) if says(NO_TLS) && has_sent_token() => "plain HTTP",
-        (Verdict::Ignored, CheckId::BackupSnapshot) => "no snapshot",
+pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Brief> {
+    let has_sent_token = all
+        .iter()
+        .any(|it| it.id == CheckId::AuthLogin && it.verdict == Verdict::Pass);
+    let risk = match (finding.verdict, finding.remark) {
+        (Verdict::Skipped, Some(Remark::OtherPlatform)) => return Some(Brief::Omitted),
+        (Verdict::Warn, _) if is_minor(finding, all) => return Some(Brief::Counted),
+        (Verdict::Warn, Some(Remark::AcceptedOneWay)) => "irreversible upgrade",
+        (Verdict::Warn, Some(Remark::AcceptedDowntime)) => "downtime",
+        (Verdict::Warn, Some(Remark::ManualUnseal)) => "manual unsealing",
+        (Verdict::Warn, Some(Remark::PlainHttp)) if has_sent_token => "plain HTTP",
+        (Verdict::Ignored, _) if finding.id == CheckId::BackupSnapshot => "no snapshot",
         _ => return None,
     };
-    Some(Remark::Accepted(risk))
+    Some(Brief::Accepted(risk))
+}
+
+fn is_minor(warning: &Finding, all: &[Finding]) -> bool {
+    // A pod that is down has its own warning.
+    let follows_from_pod = warning.next_steps.is_empty()
+        && all
+            .iter()
+            .any(|it| it.id == CheckId::WorkloadReplicasReady && it.verdict == Verdict::Warn);
+    match warning.id {
+        _ if warning.remark == Some(Remark::Minor) => true,
+        CheckId::WorkloadTerminationGrace | CheckId::ServiceNotReadyAddresses => true,
+        CheckId::VersionVulnerable | CheckId::VersionImageTag | CheckId::ChartBehind => {
+            all.iter().any(|it| it.remark == Some(Remark::SameVersion))
+        }
+        CheckId::WorkloadReplacement => false,
+        CheckId::WorkloadDisruptionBudget => follows_from_pod,
+        CheckId::ConfigChanges => warning.next_steps.is_empty() && answer(all).next().is_some(),
+        _ => warning.remark == Some(Remark::Awaited) && follows_from_pod,
+    }
 }
 
 /// The sentences that say what a proposed change does. There are none if no flag lets it pass.
@@ -86,9 +93,9 @@ pub(crate) fn answer(all: &[Finding]) -> impl Iterator<Item = &str> {
     let may_run = all
         .iter()
         .all(|it| !it.verdict.stops() || !it.missing_flags.is_empty());
-    let found = all.iter().filter(move |it| {
-        may_run && it.id == CheckId::ChartBehind && it.message.starts_with(RESTARTS)
-    });
+    let found = all
+        .iter()
+        .filter(move |it| may_run && it.remark == Some(Remark::Answer));
     found.flat_map(|it| it.message.split("; "))
 }
 

@@ -8,7 +8,7 @@ use crate::{
         action::Action,
         check::CheckId,
         finding::{Finding, Verdict},
-        remark,
+        remark::{self, Remark},
     },
 };
 
@@ -42,7 +42,7 @@ impl Audience {
                 let findings = without(findings, &|it| {
                     it.verdict == Verdict::Warn
                         && (it.id == CheckId::VersionBehavior
-                            || it.message.contains(remark::MOUNTS_UNREAD))
+                            || it.remark == Some(Remark::MountsUnread))
                 });
                 Some(Cow::Owned(EventKind::PreflightDone { findings }))
             }

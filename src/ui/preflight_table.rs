@@ -10,7 +10,7 @@ use crate::model::{
     exit_code::ExitCode,
     finding::{Finding, Verdict, reported},
     next_step::StepKind,
-    remark::{self, Remark},
+    remark::{self, Brief, Remark},
 };
 
 use super::{
@@ -50,11 +50,11 @@ impl Digest {
             }
             match remark::of(finding, all).filter(|_| !is_whole) {
                 None => digest.findings.push(shown),
-                Some(Remark::Accepted(risk)) if !digest.accepted.contains(&risk) => {
+                Some(Brief::Accepted(risk)) if !digest.accepted.contains(&risk) => {
                     digest.accepted.push(risk);
                 }
-                Some(Remark::Minor) => digest.minor += 1,
-                Some(Remark::Accepted(_) | Remark::OtherPlatform) => {}
+                Some(Brief::Counted) => digest.minor += 1,
+                Some(Brief::Accepted(_) | Brief::Omitted) => {}
             }
         }
         digest
@@ -333,11 +333,16 @@ mod tests {
         let dated = |text| format!("{text} ({} 2026-11-19)", remark::DATA_DATE);
         let findings = vec![
             Finding::pass("auth.login".into(), ""),
-            Finding::skipped("cluster.claim".into(), remark::NO_OPERATOR),
-            Finding::warn("version.one-way-pair".into(), dated(remark::ACCEPTED)),
+            Finding::skipped(
+                "cluster.claim".into(),
+                "this cluster is not managed by the operator",
+            )
+            .remark(Remark::OtherPlatform),
+            Finding::warn("version.one-way-pair".into(), dated("you accepted"))
+                .remark(Remark::AcceptedOneWay),
             Finding::warn("version.behavior".into(), dated("PKI changes")),
             Finding::warn("workload.termination-grace".into(), "10 s"),
-            Finding::warn("bao.tls".into(), remark::NO_TLS),
+            Finding::warn("bao.tls".into(), "the servers do not use TLS").remark(Remark::PlainHttp),
             Finding::warn(
                 "bao.auto-unseal".into(),
                 "the configuration could not be read",

@@ -15,6 +15,7 @@ use crate::{
         missing_flag::MissingFlag,
         next_step::NextStep,
         one_way_limit::OneWayLimit,
+        pause::PauseRequest,
         remark,
         version::Version,
     },
@@ -145,7 +146,7 @@ impl<E: Environment> Guide<'_, E> {
                 .pause_requested
                 .as_ref()
                 .map(|it| it.reason.as_deref());
-            reason.is_some_and(|it| it == Some(remark::GUIDE_WAITS) || self.has_paused.get())
+            reason.is_some_and(|it| it == Some(PauseRequest::GUIDE_WAITS) || self.has_paused.get())
         });
         let hold = if is_held {
             ", and its rollout held"

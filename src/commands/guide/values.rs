@@ -21,6 +21,7 @@ use crate::{
         image,
         next_step::NextStep,
         observation::Observation,
+        pause::PauseRequest,
         remark,
         server_config::Server,
         version::Version,
@@ -166,7 +167,7 @@ impl<E: Environment> Guide<'_, E> {
             return Ok(());
         }
         self.has_paused.set(true);
-        let reason = Some(remark::GUIDE_WAITS);
+        let reason = Some(PauseRequest::GUIDE_WAITS);
         let (result, rollout) = Box::pin(pause::request(kubernetes, reason)).await?;
         if rollout == Rollout::Unheld {
             let error = Error::new(ExitCode::PreflightFailed, result.warnings.join("; "));

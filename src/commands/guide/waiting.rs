@@ -8,7 +8,9 @@ use crate::{
     },
     engine::{self, examine::Occasion},
     error::Error,
-    model::{assessment::Problem, chart_hold::ALL_PODS, exit_code::ExitCode, remark},
+    model::{
+        assessment::Problem, chart_hold::ALL_PODS, exit_code::ExitCode, pause::PauseRequest, remark,
+    },
     ports::{Clock as _, Freshness},
     ui::wording::sentence,
 };
@@ -37,7 +39,7 @@ impl<E: Environment> Guide<'_, E> {
         let pause = seen.cluster().pause_requested.as_ref();
         match pause.filter(|it| {
             Some(*it) != self.known_pause.as_ref()
-                && it.reason.as_deref() != Some(remark::GUIDE_WAITS)
+                && it.reason.as_deref() != Some(PauseRequest::GUIDE_WAITS)
         }) {
             Some(pause) => {
                 self.has_paused.set(false);

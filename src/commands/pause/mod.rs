@@ -133,7 +133,7 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
         if let Some(request) = &cluster.pause_requested
             && (Conventions::of(&cluster).pause.is_in_effect)(&cluster)
             // A guide ends its own pause, so that one must not stand for a user's.
-            && (request.reason.as_deref() != Some(remark::GUIDE_WAITS) || reason == Some(remark::GUIDE_WAITS))
+            && (request.reason.as_deref() != Some(PauseRequest::GUIDE_WAITS) || reason == Some(PauseRequest::GUIDE_WAITS))
         {
             result.message = Some(format!("the cluster was already paused by {request}"));
             is_own_pause = request.by == by;

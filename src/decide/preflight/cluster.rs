@@ -9,7 +9,8 @@ use crate::{
     },
     model::{
         check::CheckId, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
-        missing_flag::MissingFlag, next_step::NextStep, node::NodeView,
+        missing_flag::MissingFlag, next_step::NextStep, node::NodeView, pause::PauseRequest,
+        remark::Remark,
     },
 };
 
@@ -77,10 +78,14 @@ pub(super) fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding
     match &cluster.pause_requested {
         None => Finding::pass(ID, "no pause was requested"),
         Some(request) if request.is_for(&preflight.intent.user, preflight.intent.end_pause) => {
-            Finding::warn(
+            let warning = Finding::warn(
                 ID,
                 format!("paused by {request}; your upgrade ends that pause"),
-            )
+            );
+            if request.reason.as_deref() == Some(PauseRequest::GUIDE_WAITS) {
+                return warning.remark(Remark::Minor);
+            }
+            warning
         }
         Some(request) => Finding::fail(ID, format!("paused by {request}"))
             .remedy(

@@ -4,8 +4,15 @@ use super::Preflight;
 use crate::{
     decide::facts::downtime,
     model::{
-        budget::DisruptionBudget, check::CheckId, command::Command, fact::Fact, finding::Finding,
-        intent::Order, missing_flag::MissingFlag, next_step::NextStep, remark,
+        budget::DisruptionBudget,
+        check::CheckId,
+        command::Command,
+        fact::Fact,
+        finding::Finding,
+        intent::Order,
+        missing_flag::MissingFlag,
+        next_step::NextStep,
+        remark::{self, Remark},
     },
 };
 
@@ -18,7 +25,8 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
             format!("the PodDisruptionBudget could not be read: {why}"),
         ),
         Fact::Known(None) if preflight.run.target.replicas >= 3 => {
-            Finding::warn(ID, remark::NO_BUDGET)
+            Finding::warn(ID, "the cluster's pods have no PodDisruptionBudget")
+                .remark(Remark::Minor)
         }
         Fact::Known(None) => Finding::skipped(
             ID,
@@ -40,8 +48,8 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
     };
     let needs_deletion = downtime::needs_deletion(run, observed);
     if needs_deletion && downtime::is_accepted(run) {
-        let message = format!("{message}; {}", remark::DELETES_PODS);
-        return Finding::warn(ID, message);
+        let message = format!("{message}; with --allow-downtime, baoctl deletes each pod instead");
+        return Finding::warn(ID, message).remark(Remark::AcceptedDowntime);
     }
     // Kubernetes evicts a pod that is not Ready without using the budget.
     let is_cured = super::problems::cured_pod(preflight).is_some()

@@ -13,7 +13,7 @@ use crate::model::{
     check::{CheckId, Scope, check_functions},
     cluster::Cluster,
     finding::{self, Finding},
-    remark,
+    remark::{self, Remark},
     workload::Workload,
 };
 
@@ -64,7 +64,10 @@ fn evaluate_row(preflight: &Preflight<'_>, id: CheckId, function: Function) -> O
     let observed = &preflight.survey.observed;
     match id.rules().scope {
         Scope::Operator if run.kind().is_on_chart() => {
-            return Some(Finding::skipped(id, remark::NO_OPERATOR));
+            return Some(
+                Finding::skipped(id, "this cluster is not managed by the operator")
+                    .remark(Remark::OtherPlatform),
+            );
         }
         Scope::Chart if !run.kind().is_on_chart() => return None,
         Scope::BlueGreen if run.blue_green.is_none() => return None,

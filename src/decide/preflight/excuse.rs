@@ -6,7 +6,7 @@ use crate::{
     model::{
         check::{Excuse, Waivable},
         finding::{Finding, Verdict},
-        remark,
+        remark::{self, Remark},
     },
 };
 
@@ -18,7 +18,10 @@ pub(super) fn apply(
 ) -> Finding {
     if is_awaited(preflight, &finding) {
         finding.verdict = Verdict::Warn;
-        finding.message.push_str(remark::RUN_WAITS);
+        finding.remark = Some(Remark::Awaited);
+        finding
+            .message
+            .push_str("; the run waits until this is resolved");
     } else if finding.verdict.stops() && is_waived(preflight, &finding) {
         finding.verdict = Verdict::Ignored;
     }

@@ -20,7 +20,7 @@ use crate::{
         names::{PodName, Pool},
         next_step::NextStep,
         node::NodeView,
-        remark,
+        remark::{self, Remark},
         run_kind::TargetSource,
         server_config::{SHAMIR, Server},
         waiver::Waiver,
@@ -195,11 +195,10 @@ fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
     match voters.map(|workload| &workload.spares_sealed) {
         Some(Fact::Known(true)) => Finding::warn(
             ID,
-            format!(
-                "{}, and the cluster is missing one voter during that time",
-                remark::STAYS_SEALED
-            ),
+            "each new pod stays sealed until you unseal it, and the cluster is missing one voter \
+             during that time",
         )
+        .remark(Remark::ManualUnseal)
         .remedy("Have the unseal key holders ready. baoctl prints the unseal command for each pod"),
         Some(Fact::Known(false)) => Finding::fail(
             ID,
@@ -242,12 +241,10 @@ pub(super) fn tls(preflight: &Preflight<'_>) -> Finding {
     if spec.is_some_and(|spec| spec.plain_http) {
         return Finding::warn(
             ID,
-            format!(
-                "{}, so requests, including the token, can be read or modified between the \
-                 kubelet and the pod",
-                remark::NO_TLS
-            ),
-        );
+            "the servers do not use TLS, so requests, including the token, can be read or \
+             modified between the kubelet and the pod",
+        )
+        .remark(Remark::PlainHttp);
     }
     match preflight.survey.certificate.as_ref().map(|it| &it.expires) {
         Fact::Unknown(why) => Finding::unknown(

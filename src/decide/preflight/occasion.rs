@@ -127,10 +127,13 @@ pub(super) fn conclude(preflight: &Preflight<'_>, mut finding: Finding) -> Findi
     };
     match (preflight.restart(), finding.verdict) {
         (_, Verdict::Pass) => finding,
-        (Restart::None, _) if !applies => Finding::skipped(
-            finding.id,
-            format!("not affected by this change: {}", finding.message),
-        ),
+        (Restart::None, _) if !applies => Finding {
+            remark: finding.remark,
+            ..Finding::skipped(
+                finding.id,
+                format!("not affected by this change: {}", finding.message),
+            )
+        },
         (Restart::ByRun, Verdict::Fail)
             if proposal::may_be_revert(preflight, pending, finding.id) =>
         {

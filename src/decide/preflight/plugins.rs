@@ -12,7 +12,7 @@ use crate::{
         fact::Fact,
         finding::{Finding, Verdict},
         next_step::NextStep,
-        remark,
+        remark::{self, Remark},
         server_config::Plugin,
         waiver::Waiver,
     },
@@ -46,7 +46,8 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
             return Finding::unknown(ID, unread(&format!("reading the mounts failed: {why}")));
         }
         _ => {
-            return Finding::warn(ID, unread(remark::MOUNTS_UNREAD))
+            return Finding::warn(ID, unread("the mounts were not read"))
+                .remark(Remark::MountsUnread)
                 .steps(list_mounts())
                 .remedy("Alternatively, use a token that can read the mounts")
                 .steps([print_policy()]);

@@ -11,7 +11,7 @@ use crate::{
         names::PodName,
         one_way_limit::OneWayLimit,
         pending_change::Pending,
-        remark,
+        remark::{self, Remark},
         server_config::{SHAMIR, Server},
         service::ACTIVE_LABEL,
         survey::Survey,
@@ -167,12 +167,11 @@ pub(crate) fn without_restart(pending: &Pending) -> Finding {
     let message = match (pending.doubt(), pending.labels().first()) {
         (Some(doubt), _) => {
             let message = format!(
-                "{} a server only if it finds its configuration changed; this check cannot tell: \
-                 {}",
-                remark::RESTARTS,
+                "the upgrade restarts a server only if it finds its configuration changed; this \
+                 check cannot tell: {}",
                 doubt.evidence()
             );
-            return Finding::pass(CheckId::ChartBehind, message);
+            return as_answer(message);
         }
         (None, Some((_, labels))) => format!(
             "the running pods get the new {}",
@@ -184,10 +183,7 @@ pub(crate) fn without_restart(pending: &Pending) -> Finding {
         ),
         (None, None) => "their pod template and configuration stay the same".to_owned(),
     };
-    Finding::pass(
-        CheckId::ChartBehind,
-        format!("{} no server; {message}", remark::RESTARTS),
-    )
+    as_answer(format!("the upgrade restarts no server; {message}"))
 }
 
 /// Says what changes, how many servers restart, and what that costs.
@@ -213,15 +209,14 @@ fn answer(
             .into_iter()
             .chain(unheld)
             .collect();
-        return Finding::pass(CheckId::ChartBehind, parts.join("; "));
+        return as_answer(parts.join("; "));
     }
     let only_cures = restarts <= to_cure.len();
     let mut parts = vec![if only_cures {
-        format!("{} only the servers that do not serve", remark::RESTARTS)
+        "the upgrade restarts only the servers that do not serve".to_owned()
     } else {
         format!(
-            "{} {}, {} downtime",
-            remark::RESTARTS,
+            "the upgrade restarts {}, {} downtime",
             match run.target.replicas {
                 1 => "the only server".to_owned(),
                 all => format!("{restarts} of {all} servers"),
@@ -271,5 +266,9 @@ fn answer(
     flags.dedup();
     parts.extend(unheld);
     parts.extend((!flags.is_empty()).then(|| format!("the upgrade needs {}", flags.join(" "))));
-    Finding::pass(CheckId::ChartBehind, parts.join("; "))
+    as_answer(parts.join("; "))
+}
+
+fn as_answer(message: String) -> Finding {
+    Finding::pass(CheckId::ChartBehind, message).remark(Remark::Answer)
 }

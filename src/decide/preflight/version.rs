@@ -24,7 +24,7 @@ use crate::{
         next_step::NextStep,
         one_way_limit::OneWayLimit,
         record::RunRecord,
-        remark,
+        remark::{self, Remark},
         run_kind::TargetSource,
         version::Version,
         version_data::{Feature, VersionData},
@@ -269,7 +269,8 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
     let to = &preflight.run.target.version;
     let is_accepted = preflight.waives(&Waiver::AcceptOneWay);
     if is_accepted {
-        return Finding::warn(ID, format!("{what}; {} this", remark::ACCEPTED));
+        return Finding::warn(ID, format!("{what}; you accepted this"))
+            .remark(Remark::AcceptedOneWay);
     }
     if preflight.intent.is_asked {
         return Finding::warn(
@@ -409,17 +410,16 @@ pub(super) fn no_downgrade(preflight: &Preflight<'_>) -> Finding {
             ),
         )
         .steps(after_point_of_no_return(preflight))
-    } else {
+    } else if is_rollback(run) {
         Finding::pass(
             CheckId::VersionNoDowngrade,
-            if is_rollback(run) {
-                "the run rolls back to its original version"
-            } else if from == to {
-                remark::SAME_VERSION
-            } else {
-                "the target version is newer"
-            },
+            "the run rolls back to its original version",
         )
+    } else if from == to {
+        Finding::pass(CheckId::VersionNoDowngrade, "the version does not change")
+            .remark(Remark::SameVersion)
+    } else {
+        Finding::pass(CheckId::VersionNoDowngrade, "the target version is newer")
     }
 }
 

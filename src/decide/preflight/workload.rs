@@ -11,7 +11,7 @@ use crate::{
         missing_flag::MissingFlag,
         names::Pool,
         next_step::NextStep,
-        remark,
+        remark::{self, Remark},
         survey::Permission,
         waiver::Waiver,
         workload::{UpdateStrategy, Workload},
@@ -408,11 +408,9 @@ pub(super) fn downtime(preflight: &Preflight<'_>, workload: &Workload) -> Findin
         .needs(MissingFlag::AllowDowntime),
         (1, true) => Finding::warn(
             CheckId::WorkloadDowntime,
-            format!(
-                "the cluster has only one voter; {} the downtime",
-                remark::ACCEPTED
-            ),
-        ),
+            "the cluster has only one voter; you accepted the downtime",
+        )
+        .remark(Remark::AcceptedDowntime),
         (2, false) => Finding::fail(
             CheckId::WorkloadDowntime,
             "the cluster has only two voters and quorum requires both, so it is unavailable while \
@@ -422,11 +420,9 @@ pub(super) fn downtime(preflight: &Preflight<'_>, workload: &Workload) -> Findin
         .needs(MissingFlag::AllowDowntime),
         (2, true) => Finding::warn(
             CheckId::WorkloadDowntime,
-            format!(
-                "the cluster has only two voters; {} the downtime",
-                remark::ACCEPTED
-            ),
-        ),
+            "the cluster has only two voters; you accepted the downtime",
+        )
+        .remark(Remark::AcceptedDowntime),
         _ => Finding::pass(CheckId::WorkloadDowntime, "the cluster stays available"),
     }
 }

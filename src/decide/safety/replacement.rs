@@ -13,7 +13,7 @@ use crate::{
         next_step::NextStep,
         probe::Target,
         record::RunRecord,
-        remark,
+        remark::{self, Remark},
         replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
         waiver::Waiver,
         workload::Workload,
@@ -208,7 +208,7 @@ fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding
             let message = if moves {
                 message
             } else {
-                format!("{message}; {}", remark::SAME_PLACEMENT)
+                format!("{message}; their requests and node rules stay the same")
             };
             let verdict = if moves || !situation.has_spare {
                 Verdict::Warn
@@ -219,10 +219,11 @@ fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding
                 "To check that, use a ClusterRole that can get and list nodes, persistentvolumes \
                  and pods",
             );
-            return Some(
-                Finding::new(ID, verdict, message)
-                    .steps((verdict == Verdict::Warn).then_some(remedy)),
-            );
+            let finding = Finding {
+                remark: (!moves).then_some(Remark::Minor),
+                ..Finding::new(ID, verdict, message)
+            };
+            return Some(finding.steps((verdict == Verdict::Warn).then_some(remedy)));
         }
         Scheduling::Rejected {
             node,
