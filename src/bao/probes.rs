@@ -17,6 +17,7 @@ use crate::{
     model::{
         backends::{MountState, NamespaceSeal},
         evidence::SealReport,
+        explanation::Explanation,
         probe::{Probe, Target},
         repair::Marker,
         seal_service::{self, SealTest},

@@ -36,6 +36,7 @@ use crate::{
         certificate::ServerCertificate,
         connection_failure::ConnectionFailure,
         endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
+        explanation::Cause,
         names::{PodName, PodRef},
         pod_client::{PodClient, PodClients},
         validity::Validity,

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     blue_green::{BlueGreenSpec, BlueGreenStatus},
     chart::{Chart, TemplateOwner},
+    explanation::Cause,
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
     pause::PauseRequest,

@@ -8,6 +8,7 @@ use super::{
     backends::NamespaceSeals,
     chart_hold::ChartHold,
     claim::MountedClaim,
+    explanation::Explanation,
     fact::Fact,
     inventory::Inventory,
     kube_node::Nodes,

@@ -640,7 +640,7 @@ fn both_clusters_get_the_same_treatment_if_the_original_is_unknown() {
 
 #[test]
 fn one_command_reloads_every_expired_certificate() {
-    let why = ConnectionFailure::ExpiredCertificate.to_string();
+    let why = ConnectionFailure::ExpiredCertificate;
     let mut case = Case::healthy();
     for (ordinal, ids, pods) in [
         (2, &["certificate-expired"][..], "exec prod-2 -c openbao"),
@@ -655,7 +655,7 @@ fn one_command_reloads_every_expired_certificate() {
             "'prod-0 prod-1 prod-2' kubectl",
         ),
     ] {
-        *case.world.node(ordinal) = NodeView::unknown(&why);
+        *case.world.node(ordinal) = NodeView::unknown(why);
         case.expect(ids, &["First renew", pods, "kill -HUP"], &["repair"]);
     }
     assert_eq!(case.assessed().problems[0].pods, [0, 1, 2].map(pod));

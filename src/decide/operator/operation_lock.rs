@@ -258,7 +258,7 @@ pub fn unquiet(world: &World<'_>, cluster: &Cluster) -> Option<Blocker> {
         Fact::Unknown(why) => {
             return Some(Blocker::Unseen {
                 what: "the operator's Jobs".to_owned(),
-                why: why.clone(),
+                why: why.to_string(),
             });
         }
         Fact::Known(jobs) if !jobs.is_empty() => {

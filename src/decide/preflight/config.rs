@@ -47,7 +47,7 @@ pub(super) fn evaluate_pending(
 ) -> Finding {
     match &preflight.survey.evidence.configuration {
         Fact::Unknown(why) => {
-            let gap = Gap::Unreadable(why.clone());
+            let gap = Gap::Unreadable(why.to_string());
             cannot_verify(preflight, id, "the server configuration", &gap)
         }
         Fact::Known(servers) => {

@@ -46,7 +46,7 @@ impl ProposedSet {
     pub(super) fn refusal(&self, preflight: &Preflight<'_>) -> Option<Finding> {
         let live = preflight.survey.observed.voters.known()?;
         match &self.immutable_changes {
-            Fact::Unknown(why) => Some(Finding::unknown(ID, why)),
+            Fact::Unknown(why) => Some(Finding::unknown(ID, why.to_string())),
             Fact::Known(fields) if !fields.is_empty() => {
                 Some(immutable_change(fields, live.ordered_ready))
             }

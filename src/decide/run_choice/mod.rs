@@ -89,7 +89,9 @@ pub(crate) fn choose_on_any_storage(
         Fact::Known(stored) => stored.as_ref(),
         Fact::Unknown(why) if cluster.has_unfinished_repair() => {
             let status = Command::baoctl("status", &cluster.reference);
-            return Err(Refusal::new(why).run("To see how to finish or cancel it", status));
+            return Err(
+                Refusal::new(why.to_string()).run("To see how to finish or cancel it", status)
+            );
         }
         Fact::Unknown(why) => {
             return Err(

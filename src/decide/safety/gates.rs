@@ -113,9 +113,9 @@ fn server_blockers(pod: &Pod, record: &RunRecord, observed: &Observation) -> Opt
     {
         return Some(Blocker::WrongCluster { pod: name.clone() });
     }
-    match node.leader.unknown() {
-        Some(why) => silent(why),
-        None => None,
+    match &node.leader {
+        Fact::Unknown(why) => silent(why.clone()),
+        Fact::Known(_) => None,
     }
 }
 

@@ -240,7 +240,7 @@ pub(crate) fn unproven(world: &World<'_>, pod: &Pod) -> Option<Blocker> {
         Some(Fact::Known(false)) => Some(Blocker::CannotLead { pod: name.clone() }),
         Some(Fact::Unknown(why)) => Some(Blocker::Unseen {
             what: format!("whether {name} can become leader"),
-            why: why.clone(),
+            why: why.to_string(),
         }),
         None => Some(Blocker::NotAsked { pod: name.clone() }),
     }

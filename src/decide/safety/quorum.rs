@@ -59,7 +59,7 @@ pub fn stranger(world: &World<'_>) -> Option<Blocker> {
             return Some(leadership::leader(world.observed).err().unwrap_or_else(|| {
                 Blocker::Unseen {
                     what: "the raft membership".to_owned(),
-                    why: why.clone(),
+                    why: why.to_string(),
                 }
             }));
         }

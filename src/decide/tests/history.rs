@@ -259,7 +259,7 @@ fn each_blocker_has_its_own_timer_from_when_it_was_first_observed() {
     let mut world = observed();
     let silent = |ordinal: u32, why: &str| Blocker::NodeSilent {
         pod: PodName::of("prod", ordinal),
-        why: why.to_owned(),
+        why: why.into(),
     };
     world.history.wait(&[silent(1, "timed out")], world.now);
     world.now += 5 * SECOND;

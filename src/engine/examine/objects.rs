@@ -75,7 +75,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
         };
         match (pending::comparable(observed), configuration) {
             (Err(pending), _) => pending,
-            (Ok(_), Fact::Unknown(why)) => Pending::Failed(why.clone()),
+            (Ok(_), Fact::Unknown(why)) => Pending::Failed(why.to_string()),
             (Ok((_, set)), Fact::Known(configuration)) => {
                 match self
                     .read(self.kube.differences(set, configuration, inspection))

@@ -15,7 +15,7 @@ use crate::{
     },
     model::{
         assessment::Assessment, cluster_health::ClusterHealth, evidence::Evidence,
-        halt::HaltReason, observation::Observation,
+        explanation::Cause, halt::HaltReason, observation::Observation,
     },
     ports::{BaoNodes as _, Clock, Freshness, within_or},
 };
@@ -76,14 +76,14 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         if run_state.halted_on.is_some() {
             let one_way = is_one_way(&self.run.from, &self.run.target.version);
             let last = Box::pin(self.observe(run_state, Freshness::Watched, one_way));
-            within_or(clock, timeout, last, |why| blind(clock, why)).await
+            within_or(clock, timeout, last, |why| blind(clock, why.into())).await
         } else {
             let last = Box::pin(observe_explained(
                 self.ports,
                 Freshness::Watched,
                 Known::default(),
             ));
-            within_or(clock, timeout, last, |why| blind(clock, why)).await
+            within_or(clock, timeout, last, |why| blind(clock, why.into())).await
         }
     }
 }
@@ -92,7 +92,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
 pub(super) fn unobserved<C: Clock>(clock: &C, run_state: &RunState) -> (Assessment, Observation) {
     let last = blind(
         clock,
-        "baoctl exited without a final observation".to_owned(),
+        Cause::NotRead.because("baoctl exited without a final observation"),
     );
     (final_assessment(&last, None, run_state), last)
 }

@@ -11,6 +11,7 @@ use crate::model::{
     cluster::{Condition, OperationLock},
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
+    explanation::Explanation,
     fact::Fact,
     names::{ClusterRef, PodName},
     next_step::{self, NextStep},

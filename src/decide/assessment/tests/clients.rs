@@ -8,6 +8,7 @@ use super::*;
 use crate::{
     decide::facts::members,
     model::{
+        explanation::Cause,
         kube_node::KubeNode,
         service::{ACTIVE_LABEL, Service},
         warning::Warning,
@@ -266,9 +267,10 @@ fn a_remedy_asks_for_another_node_unless_one_is_free() {
 fn a_failing_audit_device_is_an_outage_only_on_the_leader() {
     for ordinal in [0, 1] {
         let mut case = Case::healthy();
-        case.evidence
-            .reads
-            .insert(pod(ordinal), TestRead::Failed(HttpStatus(500).to_string()));
+        case.evidence.reads.insert(
+            pod(ordinal),
+            TestRead::Failed(Cause::INTERNAL_ERROR.because("status 500")),
+        );
         case.evidence
             .logs
             .insert(pod(ordinal), vec![AUDIT_FULL.to_owned()]);

@@ -131,10 +131,10 @@ fn a_blocked_check_keeps_its_verdict_and_is_shown_if_its_cause_is_filtered_out()
 
 #[test]
 fn an_expired_certificate_is_reported_once() {
-    let why = ConnectionFailure::ExpiredCertificate.to_string();
+    let why = ConnectionFailure::ExpiredCertificate;
     let findings = Healthy::new().findings(|f| {
         for ordinal in 0..3 {
-            *f.world.node(ordinal) = NodeView::unknown(&why);
+            *f.world.node(ordinal) = NodeView::unknown(why);
         }
         no_leader(f);
     });
