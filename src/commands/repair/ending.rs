@@ -180,7 +180,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         {
             return error;
         }
-        let description = format!("To repeat this command with {}", missing.join(" "));
+        let flags: Vec<String> = missing.iter().map(ToString::to_string).collect();
+        let description = format!("To repeat this command with {}", flags.join(" "));
         error.run(description, self.repeated())
     }
 
