@@ -75,7 +75,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
             look.paint(Tone::Strong, &format!("Problem {}", title.trim_end()))
         )?;
         for line in &problem.evidence {
-            writeln!(out, "{}", look.line("  ", Tone::Faint, line))?;
+            writeln!(out, "{}", look.line("  ", Tone::Faint, &line.to_string()))?;
         }
         Steps::of(&problem.next_steps, []).write(out, look, "  ", "    ")?;
     }

@@ -109,7 +109,8 @@ impl<'a> Context<'a> {
         let awaits_keys = health.is_some_and(|it| it.initialized && it.keys.is_some());
         if is_symptom && !awaits_keys && problem.logged.is_none() {
             let is_new = |it: &EvidenceLine| !matches!(it, EvidenceLine::PodState(state) if problem.message.contains(state));
-            let evidence: Vec<String> = self.unexplained(name).into_iter().filter(is_new).collect();
+            let mut evidence = self.unexplained(name);
+            evidence.retain(is_new);
             problem.evidence.extend(evidence);
         } else if awaits_keys {
             problem
@@ -587,7 +588,7 @@ impl<'a> Context<'a> {
     /// A server loads the Raft TLS key of a restored snapshot only when it starts.
     fn outdated_tls_key(self, standby: &PodName, leader: &PodName) -> Option<NextStep> {
         self.errors_of(leader)
-            .find(|it| it.contains(server_log::OTHER_TLS_KEY))?;
+            .find(|it| it.content().contains(server_log::OTHER_TLS_KEY))?;
         let started = |name| match self.observed.pod(name)?.container {
             ContainerState::Running { since } => since,
             _ => None,

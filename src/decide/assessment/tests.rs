@@ -19,6 +19,7 @@ use crate::{
         chart::Chart,
         connection_failure::ConnectionFailure,
         evidence::TestRead,
+        evidence_line,
         exit_code::ExitCode,
         fact::Fact,
         halt::HaltReason,
@@ -114,7 +115,7 @@ impl Case {
         let text = |it: &Problem| {
             [
                 vec![it.message.clone()],
-                it.evidence.clone(),
+                evidence_line::texts(&it.evidence),
                 next_step::lines(&it.next_steps),
             ]
             .concat()

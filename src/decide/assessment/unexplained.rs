@@ -54,5 +54,5 @@ fn events<'a>(
     warnings: impl IntoIterator<Item = &'a Warning>,
 ) -> impl Iterator<Item = EvidenceLine> {
     let newest = warnings.into_iter().take(WARNINGS);
-    newest.map(|it| format!("event: {it}"))
+    newest.map(|it| EvidenceLine::Other(format!("event: {it}")))
 }

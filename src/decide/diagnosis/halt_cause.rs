@@ -94,7 +94,8 @@ pub(crate) fn diagnose(
         .into_iter()
         .filter(|it| is_beside_the_halt(it.id) || !it.may_clear)
     {
-        halt.evidence.push(format!("problem: {}", problem.message));
+        halt.evidence
+            .push(EvidenceLine::Other(format!("problem: {}", problem.message)));
         // The run is unfinished, so it has its own baoctl commands.
         let is_manual = |it: &&NextStep| {
             it.command

@@ -12,6 +12,7 @@ use crate::{
     event::EventKind,
     model::{
         blocker::Blocker,
+        evidence_line::EvidenceLine,
         halt::{Halt, HaltReason},
         observation::Observation,
         verification::{VerifyPoint, describe},
@@ -75,7 +76,9 @@ impl Verifier {
         };
         let mut halt = failed(&running.point, &failure);
         let output = running.execution.into_output().into_iter();
-        halt.evidence = output.map(|line| format!("output: {line}")).collect();
+        halt.evidence = output
+            .map(|line| EvidenceLine::Other(format!("output: {line}")))
+            .collect();
         Err(halt)
     }
 

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::cluster::{Cluster, DONE, KILLED, REFUSED};
 use crate::{
     commands::rehearse::command_line::Purpose,
-    model::{command::Command, next_step::NextStep},
+    model::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
     sim::{fault::Fault, kubernetes::Kind, repair::Scratch},
     ui::document::Document,
 };
@@ -133,10 +133,7 @@ fn a_halt_and_status_agree_on_each_simulated_fault() {
                     "{fault}: {command} is not in {halt:#?}"
                 );
             }
-            let is_in_message = |it: &String| {
-                it.split_once(": ")
-                    .is_some_and(|it| halt.message.contains(it.1))
-            };
+            let is_in_message = |it: &EvidenceLine| halt.message.contains(it.content());
             assert!(
                 problem.evidence.iter().all(is_in_message) || !halt.evidence.is_empty(),
                 "{fault}: {halt:#?}"

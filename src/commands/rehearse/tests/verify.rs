@@ -214,7 +214,7 @@ impl Cluster {
         assert_eq!(code, ExitCode::Halted, "{log:?}");
         let halt = log.halt.take().expect("a halt");
         assert_eq!(halt.reason, HaltReason::VerifyFailed);
-        assert_eq!(halt.evidence, ["output: login failed"]);
+        assert_eq!(halt.evidence, ["output: login failed".into()]);
         halt
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{back, consecutive_runs::ConsecutiveRuns, on_a_thread, until};
 use crate::{
     engine::{End, StopReason},
-    model::{action::Action, blue_green_run::Until, halt::HaltReason},
+    model::{action::Action, blue_green_run::Until, evidence_line, halt::HaltReason},
     sim::{
         crash::Side,
         fault::Fault,
@@ -80,7 +80,7 @@ fn a_failed_hook_halts_with_its_log_and_is_retried_on_resume() {
         };
         assert_eq!(halt.reason, HaltReason::HookFailed);
         assert!(halt.message.contains("BackoffLimitExceeded"), "{halt:?}");
-        let log = halt.evidence.join("\n");
+        let log = evidence_line::texts(&halt.evidence).join("\n");
         assert!(log.contains("log: green does not serve"), "{halt:?}");
         assert!(!log.contains('\u{1b}'), "{halt:?}");
         let next = halt.next.join("\n");
