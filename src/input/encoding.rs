@@ -1,36 +1,26 @@
 //! Converts text from the encodings that editors and PowerShell write.
 
-use std::io;
+use std::io::{self, Read as _};
 
-const UTF8_BOM: &[u8] = "\u{feff}".as_bytes();
+use encoding_rs_io::DecodeReaderBytesBuilder;
 
-/// Converts UTF-16 to UTF-8 and line endings to LF, and removes the byte order mark.
-pub(super) fn normalize(bytes: Vec<u8>) -> Vec<u8> {
-    // Without a byte order mark, the zero byte of the first ASCII character identifies UTF-16.
-    let bytes = match bytes[..] {
-        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => from_utf16(&bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => from_utf16(&bytes, u16::from_be_bytes),
-        _ => bytes,
-    };
-    let mut rest = &bytes[..];
-    while let Some(stripped) = rest.strip_prefix(UTF8_BOM) {
-        rest = stripped;
-    }
-    let mut normalized = Vec::with_capacity(rest.len());
-    for (index, &byte) in rest.iter().enumerate() {
+/// Converts UTF-16 that has a byte order mark to UTF-8, removes the mark, and converts line endings to LF.
+pub(super) fn normalize(bytes: &[u8]) -> io::Result<Vec<u8>> {
+    let mut decoded = Vec::with_capacity(bytes.len());
+    DecodeReaderBytesBuilder::new()
+        .utf8_passthru(true)
+        .strip_bom(true)
+        .build(bytes)
+        .read_to_end(&mut decoded)?;
+    let mut normalized = Vec::with_capacity(decoded.len());
+    for (index, &byte) in decoded.iter().enumerate() {
         match byte {
-            b'\r' if rest.get(index + 1) == Some(&b'\n') => {}
+            b'\r' if decoded.get(index + 1) == Some(&b'\n') => {}
             b'\r' => normalized.push(b'\n'),
             _ => normalized.push(byte),
         }
     }
-    normalized
-}
-
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Vec<u8> {
-    let units = bytes.as_chunks().0.iter().map(|pair| unit(*pair));
-    let characters = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER));
-    characters.collect::<String>().into_bytes()
+    Ok(normalized)
 }
 
 /// Checks that normalized bytes are text. The error never quotes them: they can be a secret.
@@ -46,7 +36,9 @@ pub(super) fn into_text(bytes: Vec<u8>) -> io::Result<String> {
         }
     };
     let line = bytes[..offset].split(|byte| *byte == b'\n').count();
-    let message = format!("line {line} is not UTF-8 or UTF-16 text; save the file as UTF-8");
+    let message = format!(
+        "line {line} is not UTF-8 text, or UTF-16 with a byte order mark; save the file as UTF-8"
+    );
     Err(io::Error::new(io::ErrorKind::InvalidData, message))
 }
 
@@ -57,19 +49,24 @@ mod tests {
     #[test]
     fn every_encoding_gives_the_same_text() {
         for text in ["a: é😀\nb\n", "\u{feff}a: é😀\r\nb\r\n", "a: é😀\rb\r"] {
-            let little = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            let big = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+            let marked = format!("\u{feff}{}", text.trim_start_matches('\u{feff}'));
+            let little = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+            let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
             for bytes in [text.as_bytes().to_vec(), little, big] {
-                assert_eq!(into_text(normalize(bytes)).expect("text"), "a: é😀\nb\n");
+                assert_eq!(
+                    normalize(&bytes).and_then(into_text).expect("text"),
+                    "a: é😀\nb\n"
+                );
             }
         }
     }
 
     #[test]
     fn other_encodings_are_refused_with_the_line() {
-        let error = |bytes: &[u8]| into_text(normalize(bytes.to_vec())).expect_err("not text");
+        let error = |bytes: &[u8]| normalize(bytes).and_then(into_text).expect_err("not text");
         assert!(error(b"a\nZ\xfcrich").to_string().starts_with("line 2 "));
         let utf32 = b"\xff\xfe\0\0a\0\0\0";
+        assert!(error(b"a\0b\0").to_string().contains("byte order mark"));
         assert!(error(utf32).to_string().ends_with("save the file as UTF-8"));
     }
 }

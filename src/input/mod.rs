@@ -69,7 +69,7 @@ pub(crate) fn read_limited(source: impl Read, limit: Limit) -> io::Result<Vec<u8
 /// Reads a file or pipe. The result has no byte order mark, has LF line endings, and is converted
 /// from UTF-16 if necessary. It is not checked to be valid UTF-8.
 pub(crate) fn read_bytes(file: &Path, limit: Limit) -> io::Result<Vec<u8>> {
-    read_limited(File::open(file)?, limit).map(encoding::normalize)
+    encoding::normalize(&read_limited(File::open(file)?, limit)?)
 }
 
 /// Like [`read_bytes`], and fails unless the file is text.
@@ -79,10 +79,10 @@ pub(crate) fn read_text(file: &Path, limit: Limit) -> io::Result<String> {
 
 /// Like [`read_text`], for standard input.
 pub(crate) fn read_stdin(limit: Limit) -> io::Result<String> {
-    encoding::into_text(encoding::normalize(read_limited(
+    encoding::into_text(encoding::normalize(&read_limited(
         io::stdin().lock(),
         limit,
-    )?))
+    )?)?)
 }
 
 /// Reads PEM certificates or a PEM key.
