@@ -226,7 +226,7 @@ impl Verifier {
             index,
             term,
             bytes: self.bytes,
-            sha256: hex(&self.whole.finalize()),
+            sha256: hex::encode(self.whole.finalize()),
         };
         Ok((verified, scan))
     }
@@ -495,7 +495,7 @@ impl Members {
             Some(member) => {
                 let content = Content {
                     size: entry.size,
-                    digest: hex(&entry.digest.finalize()),
+                    digest: hex::encode(entry.digest.finalize()),
                     text: entry.text,
                 };
                 self.done.insert(member, content);
@@ -571,18 +571,6 @@ fn pax_size(records: &[u8]) -> Result<u64, ArchiveError> {
         }
     }
     size.ok_or_else(|| ArchiveError::Header("an extended header has no size".to_owned()))
-}
-
-/// Bytes as lower-case hex.
-pub(super) fn hex(bytes: &[u8]) -> String {
-    const DIGITS: [char; 16] = [
-        '0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f',
-    ];
-    bytes
-        .iter()
-        .flat_map(|byte| [byte >> 4, byte & 0xf])
-        .map(|digit| DIGITS[usize::from(digit)])
-        .collect()
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use hyper::body::Bytes;
 use sha2::{Digest as _, Sha256};
 
 use super::{
-    archive::{ArchiveError, Verified, Verifier, hex},
+    archive::{ArchiveError, Verified, Verifier},
     auth::Jwt,
     call::{Call, accepted},
     client::BaoClient,
@@ -34,7 +34,7 @@ fn archive(state: &[u8]) -> io::Result<Skeleton> {
     let meta = serde_json::json!({ "Version": 1, "ID": "trial", "Index": 1, "Term": 1, "Size": state.len() });
     let meta = meta.to_string();
     let files = [("meta.json", meta.as_bytes()), ("state.bin", state)];
-    let sums = files.map(|(name, data)| format!("{}  {name}\n", hex(&Sha256::digest(data))));
+    let sums = files.map(|(name, data)| format!("{}  {name}\n", hex::encode(Sha256::digest(data))));
     let sums = sums.concat();
     let mut tar = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
     for (name, data) in files.into_iter().chain([("SHA256SUMS", sums.as_bytes())]) {

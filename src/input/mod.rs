@@ -2,6 +2,7 @@
 //! PowerShell write. `docs/development/formats.md` lists the limits.
 
 mod encoding;
+mod jwt;
 mod pem;
 
 use std::{
@@ -13,6 +14,7 @@ use std::{
 
 use secrecy::SecretString;
 
+pub(crate) use jwt::jwt_claims;
 pub(crate) use pem::normalize_pem;
 
 /// The maximum size of an input, in mebibytes.

@@ -275,8 +275,7 @@ impl ServerConfig {
                 SealSetting::Location(digest) | SealSetting::Material(digest) => &digest.0,
             });
         }
-        let [a, b, c, d, ..]: [u8; 32] = hash.finalize().into();
-        format!("{:08x}", u32::from_be_bytes([a, b, c, d]))
+        hex::encode(&hash.finalize()[..4])
     }
 
     pub(crate) fn declares(&self, kind: &str, name: &str) -> bool {

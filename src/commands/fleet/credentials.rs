@@ -6,7 +6,6 @@
 
 use std::path::Path;
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value;
 
@@ -185,8 +184,7 @@ impl Identity {
 
 /// The `aud` claim of a token. Returns `None` if the token is not a JWT.
 fn audiences(token: &SecretString) -> Option<Vec<String>> {
-    let payload = token.expose_secret().split('.').nth(1)?;
-    let claims: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(payload).ok()?).ok()?;
+    let claims = crate::input::jwt_claims(token.expose_secret())?;
     Some(match claims.get("aud").cloned().unwrap_or_default() {
         Value::String(audience) => vec![audience],
         other => serde_json::from_value(other).unwrap_or_default(),
@@ -195,6 +193,8 @@ fn audiences(token: &SecretString) -> Option<Vec<String>> {
 
 #[cfg(test)]
 mod tests {
+    use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+
     use std::{env, fs};
 
     use super::*;

@@ -11,6 +11,7 @@ use std::{
 };
 
 use crate::{
+    commands::files,
     event::{Event, EventKind},
     ui::{Renderer as _, document::Document, ndjson::Ndjson},
 };
@@ -123,12 +124,9 @@ fn write(file: File, lines: &Receiver<Line>) -> io::Result<()> {
     Ok(())
 }
 
-/// The directory for recordings, following the XDG base directory specification.
+/// The directory for recordings.
 pub(crate) fn folder() -> Option<PathBuf> {
-    let set = |name| env::var_os(name).map(PathBuf::from);
-    let state = set("XDG_STATE_HOME").filter(|path| path.is_absolute());
-    let state = state.or_else(|| Some(set("HOME")?.join(".local/state")));
-    Some(state?.join("baoctl/runs"))
+    Some(files::state_directory()?.join("runs"))
 }
 
 /// Lists the recordings, oldest first. Their names begin with the start time.

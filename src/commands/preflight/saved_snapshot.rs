@@ -14,12 +14,7 @@ fn sha256(file: &str) -> io::Result<String> {
     while let count @ 1.. = file.read(&mut piece)? {
         digest.update(&piece[..count]);
     }
-    let digits: Vec<String> = digest
-        .finalize()
-        .iter()
-        .map(|it| format!("{it:02x}"))
-        .collect();
-    Ok(digits.concat())
+    Ok(hex::encode(digest.finalize()))
 }
 
 /// Returns a finding unless the file is the one that the run saved. A missing file only warns,

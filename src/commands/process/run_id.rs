@@ -14,9 +14,5 @@ pub(crate) fn nonce() -> String {
         // The value only has to differ between processes, so the PID is an adequate fallback.
         bytes = std::process::id().to_be_bytes();
     }
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        use std::fmt::Write as _;
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
+    hex::encode(bytes)
 }

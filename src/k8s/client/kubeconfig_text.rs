@@ -1,7 +1,8 @@
 //! Parses the text of a kubeconfig as kubectl does.
 //!
 //! Unlike kubectl, kube's parser rejects repeated keys, `null` and incomplete entries, even in
-//! parts of the file that the selected context does not use.
+//! parts of the file that the selected context does not use. Its errors also quote the lines
+//! around a mistake, which can hold a credential.
 
 use kube::config::Kubeconfig;
 use serde_json::{Map, Value, json};

@@ -1,4 +1,6 @@
 //! Chooses the proxy for a server by the rules that kubectl follows.
+//!
+//! The matcher of `hyper-util` neither reads a port in `NO_PROXY` nor exempts loopback addresses.
 
 use std::{env, net::IpAddr};
 

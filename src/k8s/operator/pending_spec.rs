@@ -31,8 +31,10 @@ fn digests(object: &DynamicObject) -> BTreeMap<String, String> {
     let fields = members(&object.data["spec"]).filter(|it| !OF_THE_RUN.contains(&it.0.as_str()));
     fields
         .map(|(name, value)| {
-            let [a, b, c, ..] = Digest::of(&value.to_string()).0;
-            (name.clone(), format!("{a:02x}{b:02x}{c:02x}"))
+            (
+                name.clone(),
+                hex::encode(&Digest::of(&value.to_string()).0[..3]),
+            )
         })
         .collect()
 }

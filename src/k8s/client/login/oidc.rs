@@ -5,7 +5,6 @@
 
 use std::{collections::HashMap, time::Duration};
 
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use http::{
     Request, StatusCode, Uri,
     header::{AUTHORIZATION, CONTENT_TYPE},
@@ -166,8 +165,7 @@ fn refused(wanted: &str, status: StatusCode, response: &Value) -> String {
 
 /// The time shortly before the token expires, or `None` if it is not a JWT with an expiry time.
 fn refresh_time(token: &str) -> Option<Timestamp> {
-    let claims = token.split('.').nth(1)?.trim_end_matches('=');
-    let claims: Value = serde_json::from_slice(&URL_SAFE_NO_PAD.decode(claims).ok()?).ok()?;
+    let claims = crate::input::jwt_claims(token)?;
     let expires = Duration::try_from_secs_f64(claims["exp"].as_f64()?).ok()?;
     let due = expires.saturating_sub(MARGIN);
     Timestamp::UNIX_EPOCH.checked_add(due).ok()
