@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::names::PodName;
+use super::{names::PodName, raft};
 
 /// The reason shown in [`ClusterHealth::away`] for a server that is missing from the leader's Raft
 /// configuration.
@@ -67,6 +67,10 @@ impl ClusterHealth {
         self.risk().is_some()
     }
 
+    fn has_no_spare(&self) -> bool {
+        raft::failure_tolerance(self.voters, self.serving) == Some(0)
+    }
+
     /// Returns true if the cluster is known to have no leader or no quorum.
     #[must_use]
     pub fn is_down(&self) -> bool {
@@ -83,7 +87,7 @@ impl ClusterHealth {
             Some("too few voters are up to elect a leader, so the cluster cannot serve requests")
         } else if self.leader.is_none() {
             Some("there is no leader, so the cluster cannot serve requests")
-        } else if self.serving == self.quorum && missing > 1 {
+        } else if self.has_no_spare() && missing > 1 {
             Some("the cluster loses quorum if one more voter fails")
         } else if !self.empty.is_empty() {
             Some("an empty server cannot vote until it gets its data back or rejoins")
@@ -113,7 +117,7 @@ impl ClusterHealth {
             Some(leader) => format!("leader {leader}"),
             None => "no leader".to_owned(),
         };
-        let spare = if self.serving == self.quorum && self.voters > 1 {
+        let spare = if self.has_no_spare() && self.voters > 1 {
             ", failure tolerance 0"
         } else {
             ""

@@ -10,6 +10,16 @@ pub const fn quorum(voters: usize) -> usize {
     voters / 2 + 1
 }
 
+/// How many more voters can stop before quorum is lost. `None` if it is already lost.
+pub(crate) const fn failure_tolerance(voters: usize, serving: usize) -> Option<usize> {
+    serving.checked_sub(quorum(voters))
+}
+
+/// Whether the cluster keeps quorum if one more voter stops.
+pub(crate) const fn may_lose_voter(voters: usize, serving: usize) -> bool {
+    matches!(failure_tolerance(voters, serving), Some(1..))
+}
+
 /// The Raft members, as the leader lists them. This list is the only way to detect that a server
 /// was removed from Raft, because a removed server still responds like a healthy one
 /// (`docs/facts/openbao.md` O17).

@@ -22,7 +22,7 @@ use crate::{
         halt::{Halt, HaltReason},
         names::PodName,
         node::NodeView,
-        raft::quorum as majority,
+        raft::{failure_tolerance, may_lose_voter},
     },
 };
 
@@ -217,13 +217,12 @@ fn keeps_margin(
     }
     let voters = sides.members.voters().count();
     let alive = quorum::alive(sides.members, world.observed).count();
-    let spare = |voters: usize, alive: usize| alive.checked_sub(majority(voters));
-    let present = spare(voters, alive);
+    let present = failure_tolerance(voters, alive);
     let is_way_out = sides.back && present.is_some();
     (1..=changes).all(|count| match change {
         MemberChange::Promote => {
             let (voters, alive) = (voters + count, alive + count);
-            bears_a_loss(voters, alive) || is_way_out && spare(voters, alive) >= present
+            bears_a_loss(voters, alive) || is_way_out && failure_tolerance(voters, alive) >= present
         }
         MemberChange::Demote | MemberChange::Remove => {
             bears_a_loss(voters.saturating_sub(count), alive.saturating_sub(count))
@@ -237,5 +236,5 @@ fn bears_a_loss(voters: usize, alive: usize) -> bool {
     if voters <= 2 {
         return voters > 0 && alive >= voters;
     }
-    alive > majority(voters)
+    may_lose_voter(voters, alive)
 }

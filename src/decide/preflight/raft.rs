@@ -15,7 +15,7 @@ use crate::{
         next_step::NextStep,
         node::NodeView,
         observation::Observation,
-        raft::{Membership, quorum as majority},
+        raft::{self, Membership, may_lose_voter},
         server_config::Server,
         workload::{Pod, Workload},
     },
@@ -101,11 +101,7 @@ pub(super) fn addresses(preflight: &Preflight<'_>) -> Finding {
             .into_iter()
             .flat_map(|membership| &membership.peers)
             .map(|peer| peer.address.as_str())
-            .filter(|address| {
-                address.starts_with("127.")
-                    || address.starts_with("localhost")
-                    || address.starts_with("[::1]")
-            })
+            .filter(|address| members::is_loopback(address))
             .collect();
         if loopback.is_empty() {
             short_lived(preflight, problems, workload)
@@ -302,7 +298,7 @@ pub(super) fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
             }
             _ => workload.pods.iter().filter(is_unsealed).count(),
         };
-        let needed = majority(voters);
+        let needed = raft::quorum(voters);
         if voters == 1 {
             return Finding::skipped(ID, "one voter");
         }
@@ -315,7 +311,7 @@ pub(super) fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
         {
             return Finding::skipped(ID, "two voters, and blue/green restarts neither");
         }
-        if serving > needed {
+        if may_lose_voter(voters, serving) {
             Finding::pass(
                 ID,
                 format!("{serving} of {voters} voters are serving, and quorum requires {needed}"),
@@ -328,7 +324,7 @@ pub(super) fn quorum_margin(preflight: &Preflight<'_>) -> Finding {
                      run waits for the others"
                 ),
             )
-        } else if serving + unheard(observed).count() > needed {
+        } else if may_lose_voter(voters, serving + unheard(observed).count()) {
             Finding::unknown(ID, no_response(observed))
         } else {
             Finding::fail(

@@ -39,12 +39,15 @@ pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     let alive = alive(membership, world.observed)
         .filter(|pod| Some(*pod) != down)
         .count();
-    let left = alive.saturating_sub(usize::from(down.is_none()));
-    let needed = raft::quorum(count);
-    (left < needed).then_some(Blocker::NoQuorumMargin {
+    // `alive` already lacks the voter that is down.
+    let keeps_quorum = match down {
+        Some(_) => raft::failure_tolerance(count, alive).is_some(),
+        None => raft::may_lose_voter(count, alive),
+    };
+    (!keeps_quorum).then_some(Blocker::NoQuorumMargin {
         alive,
         voters: count,
-        needed,
+        needed: raft::quorum(count),
     })
 }
 
