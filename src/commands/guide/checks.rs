@@ -10,7 +10,7 @@ use crate::{
     cli::{self, preflight::PreflightArgs},
     commands::{
         files,
-        preflight::{self, Caller, snapshot_files::first_unused_path},
+        preflight::{self, ReportContext, snapshot_files::first_unused_path},
         snapshot::check_destination,
     },
     error::Error,
@@ -162,7 +162,7 @@ impl<E: Environment> Guide<'_, E> {
             image: self.image.clone(),
             ..request.as_preflight()
         };
-        let caller = Caller {
+        let caller = ReportContext {
             manifests: None,
 
             screen: Some(self.user.screen),

@@ -132,13 +132,13 @@ pub(super) async fn run(
         session.kubernetes.kube.allow_account_creation();
     }
     let work = Box::pin(async {
-        let caller = Caller {
+        let caller = ReportContext {
             manifests: manifests.as_ref(),
 
             screen: Some(screen),
-            ..Caller::default()
+            ..ReportContext::default()
         };
-        let report = report(&session, arguments, caller, versions, |it| {
+        let report = report(&session, arguments, context, versions, |it| {
             goal(arguments, it.cluster)
         });
         let report = Box::pin(report).await?;
@@ -170,7 +170,7 @@ pub(super) async fn run(
 
 /// What the caller of the checks provides besides flags.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Caller<'a> {
+pub(super) struct ReportContext<'a> {
     pub(super) manifests: Option<&'a Manifests>,
 
     /// Shows the progress of a trial. Without it, the checks create nothing.
@@ -186,19 +186,19 @@ pub(super) struct Caller<'a> {
 pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
     arguments: &PreflightArgs,
-    caller: Caller<'_>,
+    context: ReportContext<'_>,
     versions: &VersionData,
     goal: impl FnOnce(&Beginning<'_>) -> Goal,
 ) -> Result<Document, Error> {
     let mut first = Box::pin(FirstObservation::take(session, &nonce())).await?;
-    let mut proposal = Proposal::of(arguments, caller.manifests, &first.observed)?;
+    let mut proposal = Proposal::of(arguments, context.manifests, &first.observed)?;
     let mut proposed = None;
     if let Some(proposal) = &mut proposal {
         proposal.check_version(arguments, &first.observed)?;
         proposed = Some(Box::pin(proposal.compare(&session.kubernetes, &first.observed)).await?);
         proposal.apply(&mut first.observed);
     }
-    let has_trial = caller.screen.is_some() && arguments.trial.is_forced;
+    let has_trial = context.screen.is_some() && arguments.trial.is_forced;
     let goal = goal(&first.beginning());
     let aim = Aim {
         goal: &goal,
@@ -218,11 +218,11 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let cluster = &reading.first.cluster;
     let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
     let waivers = trial::waivers(&arguments.waivers, arguments.trial);
-    let mut run = match Box::pin(run_to_check(session, &reading, aim, caller.is_guided)).await? {
+    let mut run = match Box::pin(run_to_check(session, &reading, aim, context.is_guided)).await? {
         Ok(run) => run,
         Err(evidence) => {
             let findings =
-                check_idle_cluster(session, &reading, &evidence, &waivers, arguments, caller);
+                check_idle_cluster(session, &reading, &evidence, &waivers, arguments, context);
             let findings = Box::pin(findings).await?;
             // The cluster already runs the target.
             let version = arguments.to.clone().or(cluster.spec.version.parse().ok());
@@ -233,7 +233,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         waivers,
         one_way_limit: arguments.waivers.one_way_limit(),
         snapshot: arguments.snapshot.clone(),
-        take_over: caller.takes_over,
+        take_over: context.takes_over,
         end_pause: arguments.end_pause,
         versions: versions.clone(),
         subject: match &proposal {
@@ -245,7 +245,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         } else {
             TrialUse::IfNeeded
         },
-        is_asked: caller.is_guided,
+        is_asked: context.is_guided,
         ..session.intent()
     };
     let options = Options {
@@ -254,8 +254,8 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         patience: PATIENCE,
     };
     let checked = Box::pin(check(session, options, &reading, &mut run)).await;
-    let halt = kept_halt(&reading, &run, aim).filter(|_| !caller.is_guided);
-    let findings = complete_findings(checked, &run.record, halt, arguments, caller);
+    let halt = kept_halt(&reading, &run, aim).filter(|_| !context.is_guided);
+    let findings = complete_findings(checked, &run.record, halt, arguments, context);
     let findings = Box::pin(findings).await;
     check_ids::require_findings(&findings, &arguments.only)?;
     Ok(document(
@@ -337,7 +337,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     run: &RunRecord,
     halt: Option<Finding>,
     arguments: &PreflightArgs,
-    caller: Caller<'_>,
+    context: ReportContext<'_>,
 ) -> Vec<Finding> {
     let session = checks.session;
     let (mut findings, mut survey) = (evaluation.findings, evaluation.survey);
@@ -347,9 +347,9 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
             .any(|it| it.verdict.stops() && is_selected(it.id))
     };
     // The guide's upgrade follows at once, and does all this after its own confirmation.
-    let may_create = caller.screen.is_some()
+    let may_create = context.screen.is_some()
         && !is_read_only(&survey)
-        && (!caller.is_guided || checks.proposal.is_some());
+        && (!context.is_guided || checks.proposal.is_some());
     if survey.login_deferred && may_create && passes(&findings) {
         session.kubernetes.kube.allow_account_creation();
         let mut later = Box::pin(checks.evaluate_after_login(run, &mut survey)).await;
@@ -359,12 +359,12 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     }
     finding::update(&mut findings, Vec::from_iter(halt));
     let survey = &survey;
-    let migrates_seal = evaluation.restart == Restart::ByUser && !caller.is_guided;
-    let is_needed = (evaluation.restart == Restart::ByRun || caller.is_guided)
+    let migrates_seal = evaluation.restart == Restart::ByUser && !context.is_guided;
+    let is_needed = (evaluation.restart == Restart::ByRun || context.is_guided)
         && may_create
         && is_selected(CheckId::TrialServer)
         && passes(&findings);
-    if let Some((screen, planned)) = caller.screen.zip(planned)
+    if let Some((screen, planned)) = context.screen.zip(planned)
         && (is_needed || checks.intent.trial == TrialUse::Forced)
     {
         let mut tried = match after_refused_seal(&findings) {
@@ -375,9 +375,9 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         finding::update(&mut findings, tried);
     }
     let precedes_irreversible_step = checks.proposal.is_some()
-        && !caller.is_guided
+        && !context.is_guided
         && irreversible::needs_consent(&checks.intent.versions, run, &survey.observed);
-    if let Some((screen, path)) = caller.screen.zip(arguments.snapshot.as_deref())
+    if let Some((screen, path)) = context.screen.zip(arguments.snapshot.as_deref())
         && precedes_irreversible_step
         && may_create
         && is_selected(CheckId::BackupSnapshot)
@@ -390,7 +390,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         preflight::seal_migration::add_steps(
             &mut findings,
             (run, survey),
-            caller.manifests.is_some(),
+            context.manifests.is_some(),
         );
     }
     findings
@@ -403,7 +403,7 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
     evidence: &Evidence,
     waivers: &[Waiver],
     arguments: &PreflightArgs,
-    caller: Caller<'_>,
+    context: ReportContext<'_>,
 ) -> Result<Vec<Finding>, Error> {
     let FirstObservation {
         cluster, observed, ..
@@ -419,7 +419,7 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
                 .then(|| preflight::without_restart(pending)),
         );
     }
-    let screen = caller.screen.filter(|_| !arguments.trial.is_waived);
+    let screen = context.screen.filter(|_| !arguments.trial.is_waived);
     if !arguments.trial.is_forced {
         findings.extend(Box::pin(idle::check_changed_key(session, reading, screen)).await?);
     } else if let Some(screen) = screen {

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::{Caller, reading::Reading, refusal::refusal, report};
+use super::{ReportContext, reading::Reading, refusal::refusal, report};
 use crate::{
     bao::Transport,
     cli::trial::TrialArgs,
@@ -30,9 +30,9 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
     with_trial: bool,
 ) -> Result<Vec<Finding>, Error> {
     let has_trial = with_trial && !request.change.trial.is_waived;
-    let caller = Caller {
+    let caller = ReportContext {
         screen: Some(request.screen),
-        ..Caller::default()
+        ..ReportContext::default()
     };
     let mut arguments = request.as_preflight();
     arguments.trial = if has_trial {
@@ -40,7 +40,7 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
     } else {
         TrialArgs::WAIVED
     };
-    let checked = report(session, &arguments, caller, &request.versions, |_| {
+    let checked = report(session, &arguments, context, &request.versions, |_| {
         request.goal.clone()
     });
     Ok(match Box::pin(checked).await? {

@@ -220,7 +220,7 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     let report = preflight::report(
         session,
         &checked,
-        preflight::Caller::default(),
+        preflight::ReportContext::default(),
         VersionData::built_in(),
         goal,
     );

@@ -279,9 +279,9 @@ impl Cluster {
             Box::pin(preflight::report(
                 &session,
                 &arguments,
-                preflight::Caller {
+                preflight::ReportContext {
                     manifests: manifests.as_ref(),
-                    ..preflight::Caller::default()
+                    ..preflight::ReportContext::default()
                 },
                 &request.versions,
                 |it| preflight::goal(&arguments, it.cluster),
