@@ -9,9 +9,11 @@ use std::{
 use crate::{
     decide::run_choice::Refusal,
     model::{
-        command::Command,
+        advice::{
+            command::Command,
+            next_step::{self, NextStep},
+        },
         exit_code::ExitCode,
-        next_step::{self, NextStep},
     },
     ports::PortError,
     ui::{document::ErrorBody, prompt::PromptError},

@@ -6,7 +6,7 @@ use tracing_subscriber::{
     EnvFilter, Layer as _, fmt, layer::SubscriberExt as _, registry, util::SubscriberInitExt as _,
 };
 
-use crate::model::ci_commands::escape_text;
+use crate::model::text::ci_commands::escape_text;
 
 /// The most verbose filter: debug for baoctl, and info for libraries, which would print whole
 /// requests at debug level.

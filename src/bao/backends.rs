@@ -18,10 +18,10 @@ use super::{
 };
 use crate::{
     model::{
-        backends::{Backend, Backends, MountState, NamespaceSeal},
+        config::server_config::Plugin,
+        kube::workload::Pod,
         repair::MountIds,
-        server_config::Plugin,
-        workload::Pod,
+        server::backends::{Backend, Backends, MountState, NamespaceSeal},
     },
     ports::{Clock, PortError, within},
 };

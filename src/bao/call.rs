@@ -12,7 +12,7 @@ use crate::{
         transport::{Chunks, Transport},
         wire::{Envelope, Errors, clean, parse},
     },
-    model::{explanation::Cause, workload::Pod},
+    model::{explanation::Cause, kube::workload::Pod},
     ports::PortError,
 };
 

@@ -4,7 +4,10 @@ use rustls::{client::verify_server_name, server::ParsedCertificate};
 use rustls_pki_types::{CertificateDer, ServerName};
 
 use super::tls::ServerNames;
-use crate::model::{certificate::ServerCertificate, names::PodName, validity::Validity};
+use crate::model::{
+    names::PodName,
+    server::{certificate::ServerCertificate, validity::Validity},
+};
 
 /// Returns the certificate's expiry time and the pods that it is not valid for, or `None` if it
 /// cannot be parsed.

@@ -24,19 +24,21 @@ use crate::{
         wire::{Errors, HealthBody, LeaderBody, SealBody, clean, parse},
     },
     model::{
-        backends::Backends,
-        certificate::ServerCertificate,
-        connection_failure::ConnectionFailure,
-        dead_servers::Cleanup,
+        config::server_config::SealStatus,
         fact::Fact,
-        login_failure::LoginFailure,
+        kube::workload::Pod,
         names::PodName,
-        node::{Health, LeaderAnswer, NodeView},
-        raft::{Autopilot, Membership},
-        record::SnapshotRecord,
-        server_config::SealStatus,
+        run::record::SnapshotRecord,
+        server::{
+            backends::Backends,
+            certificate::ServerCertificate,
+            connection_failure::ConnectionFailure,
+            dead_servers::Cleanup,
+            login_failure::LoginFailure,
+            node::{Health, LeaderAnswer, NodeView},
+            raft::{Autopilot, Membership},
+        },
         survey::Login,
-        workload::Pod,
     },
     ports::{BaoNodes, Clock, PortError, within},
 };
@@ -66,7 +68,7 @@ pub struct BaoClient<T, J, C> {
 
 impl<T, J, C> BaoClient<T, J, C> {
     pub(crate) fn has_shamir_seal(&self) -> bool {
-        self.seal_type.borrow().as_deref() == Some(crate::model::server_config::SHAMIR)
+        self.seal_type.borrow().as_deref() == Some(crate::model::config::server_config::SHAMIR)
     }
 }
 

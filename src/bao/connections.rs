@@ -27,8 +27,8 @@ use tokio::{sync::Mutex, task::JoinHandle};
 
 use crate::{
     model::{
-        connection_failure::ConnectionFailure,
         names::{PodName, PodRef},
+        server::connection_failure::ConnectionFailure,
     },
     ports::PortError,
 };

@@ -10,7 +10,7 @@ use super::{
     transport::Transport,
 };
 use crate::{
-    model::{dead_servers::Cleanup, rights::AUTOPILOT_CONFIGURATION, workload::Pod},
+    model::{kube::workload::Pod, rights::AUTOPILOT_CONFIGURATION, server::dead_servers::Cleanup},
     ports::{Clock, PortError},
 };
 

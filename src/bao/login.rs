@@ -13,8 +13,8 @@ use crate::{
         wire::{AuthBody, Errors, LoginBody, parse},
     },
     model::{
-        login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
-        workload::Pod,
+        kube::workload::Pod,
+        server::login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
     },
     ports::PortError,
 };

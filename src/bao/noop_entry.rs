@@ -10,7 +10,7 @@ use crate::{
         client::{AUTOPILOT, BaoClient},
         transport::Transport,
     },
-    model::workload::Pod,
+    model::kube::workload::Pod,
     ports::{Clock, PortError},
 };
 

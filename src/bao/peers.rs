@@ -9,7 +9,7 @@ use crate::{
     bao::wire::clean,
     model::{
         names::PodName,
-        raft::{Autopilot, Membership, Peer},
+        server::raft::{Autopilot, Membership, Peer},
     },
 };
 

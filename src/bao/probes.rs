@@ -15,13 +15,15 @@ use super::{
 };
 use crate::{
     model::{
-        backends::{MountState, NamespaceSeal},
+        config::seal_service::{self, SealTest},
         evidence::SealReport,
         explanation::Explanation,
-        probe::{Probe, Target},
+        kube::{
+            probe::{Probe, Target},
+            workload::Pod,
+        },
         repair::Marker,
-        seal_service::{self, SealTest},
-        workload::Pod,
+        server::backends::{MountState, NamespaceSeal},
     },
     ports::{Clock, PortError, Probes, within_or},
 };

@@ -19,8 +19,8 @@ use super::{
 };
 use crate::{
     model::{
+        kube::workload::Pod,
         repair::{Marker, MountIds, Repair, SealKey},
-        workload::Pod,
     },
     ports::{
         Clock, PortError,

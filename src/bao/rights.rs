@@ -15,8 +15,8 @@ use crate::{
         wire::clean,
     },
     model::{
+        kube::workload::Pod,
         rights::{CAPABILITIES_SELF, line},
-        workload::Pod,
     },
     ports::{Clock, PortError},
 };

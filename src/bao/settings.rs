@@ -11,9 +11,9 @@ use super::{
 };
 use crate::{
     model::{
-        audit_device::AuditDevice,
-        reviewer_token::{Authority, ReviewerToken},
-        workload::Pod,
+        config::audit_device::AuditDevice,
+        kube::workload::Pod,
+        server::reviewer_token::{Authority, ReviewerToken},
     },
     ports::{Clock, PortError},
 };

@@ -19,7 +19,12 @@ use super::{
     transport::{RepairTransport, Transport},
 };
 use crate::{
-    model::{node::NodeView, probe::Probe, repair::Contents, trial::Skeleton, workload::Pod},
+    model::{
+        kube::{probe::Probe, workload::Pod},
+        repair::Contents,
+        server::node::NodeView,
+        trial::Skeleton,
+    },
     ports::{
         BaoNodes as _, Clock, PortError, Probes as _,
         repair::{RepairNodes as _, TemporaryRoot},

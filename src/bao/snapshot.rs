@@ -18,7 +18,7 @@ use crate::{
         archive::{ArchiveError, Verified, Verifier},
         transport::Chunks,
     },
-    model::record::SnapshotRecord,
+    model::run::record::SnapshotRecord,
     ports::{Clock, PortError, within_or},
 };
 

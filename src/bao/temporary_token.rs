@@ -13,7 +13,7 @@ use super::{
     wire::clean,
 };
 use crate::{
-    model::workload::Pod,
+    model::kube::workload::Pod,
     ports::{BaoNodes as _, Clock, PortError},
 };
 

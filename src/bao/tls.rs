@@ -33,14 +33,18 @@ use crate::{
         wire::clean,
     },
     model::{
-        certificate::ServerCertificate,
-        connection_failure::ConnectionFailure,
-        endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
         explanation::Cause,
+        kube::{
+            endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
+            workload::Pod,
+        },
         names::{PodName, PodRef},
-        pod_client::{PodClient, PodClients},
-        validity::Validity,
-        workload::Pod,
+        server::{
+            certificate::ServerCertificate,
+            connection_failure::ConnectionFailure,
+            pod_client::{PodClient, PodClients},
+            validity::Validity,
+        },
     },
     ports::{Clock, Dial, PortError, Stream},
 };

@@ -23,7 +23,7 @@ use super::{
     trust::Trust,
     wire::{HealthBody, clean, parse},
 };
-use crate::{model::node::Health, ports::PortError};
+use crate::{model::server::node::Health, ports::PortError};
 
 /// The path whose response contains the cluster ID. It requires no token.
 pub(crate) const HEALTH_PATH: &str = "/v1/sys/health";

@@ -8,7 +8,7 @@ use rustls::{
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime, pem::PemObject};
 
 use crate::input::normalize_pem;
-use crate::model::validity::Validity;
+use crate::model::server::validity::Validity;
 
 /// The certificates that a cluster's servers are verified against. The system's roots are not added
 /// automatically.

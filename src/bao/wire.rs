@@ -7,10 +7,9 @@ use jiff::Timestamp;
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::model::{
-    node::{Health, LeaderAnswer, UnsealKeys},
-    redact::redacted,
-    sanitize::is_hostile,
-    server_config::{SHAMIR, SealStatus},
+    config::server_config::{SHAMIR, SealStatus},
+    server::node::{Health, LeaderAnswer, UnsealKeys},
+    text::{redact::redacted, sanitize::is_hostile},
 };
 
 /// The number of characters after which text from a server is truncated.

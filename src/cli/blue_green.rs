@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
-use crate::model::{blue_green_run::Until, version::Version};
+use crate::model::{blue_green::blue_green_run::Until, version::Version};
 
 use super::{
     change::{ChangeArgs, UnattendedArg, parse_image},

@@ -5,10 +5,9 @@ use std::{path::PathBuf, str::FromStr, time::Duration};
 use clap::{Args, ValueEnum};
 
 use crate::model::{
+    check::{one_way_limit::OneWayLimit, waiver::Waiver},
     image::is_reference,
-    intent::{OrderChoice, StepDownVia},
-    one_way_limit::OneWayLimit,
-    waiver::Waiver,
+    run::intent::{OrderChoice, StepDownVia},
 };
 
 use super::{

@@ -9,7 +9,7 @@ use super::{
     typed::{self, Typed},
     upgrade::UpgradeCommand,
 };
-use crate::model::command;
+use crate::model::advice::command;
 
 /// The flags that answer a question in advance, or that waive a check. The others, such as
 /// `--dry-run`, ask for something else than the guided upgrade does.

@@ -9,7 +9,7 @@ use clap::{
 };
 
 use super::typed;
-use crate::model::command::Command;
+use crate::model::advice::command::Command;
 
 /// The subcommands of `upgrade`, which users may try as top-level commands.
 const OF_UPGRADE: [&str; 5] = ["rolling", "bluegreen", "promote", "abort", "rollback"];

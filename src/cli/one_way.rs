@@ -4,7 +4,10 @@ use std::{ffi::OsString, str::FromStr};
 
 use clap::error::ErrorKind;
 
-use crate::model::{missing_flag::MissingFlag, one_way_limit::OneWayLimit, version::Version};
+use crate::model::{
+    check::{missing_flag::MissingFlag, one_way_limit::OneWayLimit},
+    version::Version,
+};
 
 /// The value of a flag that was given without one.
 pub(super) const SWITCHED_ON: &str = "true";

@@ -11,7 +11,7 @@ use clap::{
     error::ErrorKind,
 };
 
-use crate::model::json_template::JsonTemplate;
+use crate::model::text::json_template::JsonTemplate;
 
 /// Flags every command takes.
 #[derive(Debug, Clone, Args)]

@@ -13,9 +13,9 @@ use super::{
     duration, help,
 };
 use crate::model::{
+    config::store::Store,
     names::PodName,
     repair::{Goal, Method, Options, SealKey},
-    store::Store,
 };
 
 #[derive(Debug, Clone, Subcommand)]

@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::model::intent::DriverChange;
+use crate::model::run::intent::DriverChange;
 
 use super::change::{ChangeArgs, OrderArgs};
 

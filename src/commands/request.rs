@@ -31,11 +31,10 @@ use crate::{
     },
     error::Error,
     model::{
-        check::CheckId,
+        check::{CheckId, waiver::Waiver},
         exit_code::ExitCode,
-        intent::{DriverChange, OrderChoice},
+        run::intent::{DriverChange, OrderChoice},
         version_data::VersionData,
-        waiver::Waiver,
     },
     ui::{Screen, prompt},
 };

@@ -35,13 +35,12 @@ use crate::{
     },
     error::Error,
     model::{
-        command::Command,
+        advice::command::Command,
         exit_code::ExitCode,
         fact::Fact,
-        intent::StepDownVia,
-        node::NodeView,
-        record::SnapshotRecord,
         repair::{Contents, Snapshot},
+        run::{intent::StepDownVia, record::SnapshotRecord},
+        server::node::NodeView,
     },
     ports::{BaoNodes as _, Clock, Leases as _},
     ui::{

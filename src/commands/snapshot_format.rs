@@ -14,7 +14,7 @@ use flate2::{
 use crate::{
     bao,
     error::Error,
-    model::{command::Command, exit_code::ExitCode},
+    model::{advice::command::Command, exit_code::ExitCode},
 };
 
 /// How many bytes are enough to recognize a format, even if it is compressed.

@@ -10,9 +10,9 @@ use crate::{
     decide::trial::report,
     error::Error,
     model::{
+        config::server_config::SHAMIR,
         exit_code::ExitCode,
         repair::Contents,
-        server_config::SHAMIR,
         trial::{Assignment, Coverage, Data, Outcome, Reason, Skeleton, Stage},
     },
     ui::{Screen, document::UpgradeResult},

@@ -19,7 +19,8 @@ use crate::{
     decide::facts::storage_advice,
     error::Error,
     model::{
-        chart::nested, cluster::Cluster, exit_code::ExitCode, names::Pool, store::Store, yaml,
+        chart::nested, cluster::Cluster, config::store::Store, exit_code::ExitCode, names::Pool,
+        text::yaml,
     },
     ports::{Clock, Freshness, Inspection, Workloads as _},
     ui::{

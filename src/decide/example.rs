@@ -15,13 +15,14 @@ use super::{
 use crate::model::{
     cluster::{Cluster, OperationLock, UpgradeStatus},
     fact::Fact,
-    intent::{DriverChange, Order},
+    kube::workload::{Pod, UpdateStrategy, Workload},
     names::{PodName, ResourceVersion},
-    node::NodeView,
     observation::Observation,
-    raft::Membership,
-    record::RunRecord,
-    workload::{Pod, UpdateStrategy, Workload},
+    run::{
+        intent::{DriverChange, Order},
+        record::RunRecord,
+    },
+    server::{node::NodeView, raft::Membership},
 };
 
 /// All inputs of a decision, held in memory.
@@ -93,7 +94,7 @@ impl Example {
                     max_unavailable_above_one: false,
                 },
                 ordered_ready: true,
-                retention: crate::model::retention::ClaimRetention::default(),
+                retention: crate::model::kube::retention::ClaimRetention::default(),
                 image: Some(image(version)),
                 current_revision: format!("prod-{version}"),
                 update_revision: format!("prod-{version}"),

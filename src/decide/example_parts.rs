@@ -5,20 +5,24 @@ use std::time::Duration;
 use jiff::Timestamp;
 
 use crate::model::{
-    blue_green::BlueGreenSpec,
-    blue_green_run::{BlueGreenRun, Until},
-    certificate::ServerCertificate,
+    blue_green::{
+        blue_green_run::{BlueGreenRun, Until},
+        revision::Revision,
+        status::BlueGreenSpec,
+    },
     cluster::{Cluster, ClusterSpec, ClusterStatus, Condition, OwnershipMarks},
     fact::Fact,
+    kube::workload::{ContainerState, Labels, Pod},
     names::{ClusterRef, PodName, PodRef, ResourceVersion},
-    node::{Health, LeaderAnswer, NodeView},
     observation::Observation,
-    raft::Peer,
-    record::PinnedTarget,
-    revision::Revision,
+    run::record::PinnedTarget,
+    server::{
+        certificate::ServerCertificate,
+        node::{Health, LeaderAnswer, NodeView},
+        raft::Peer,
+    },
     survey::Survey,
     version::Version,
-    workload::{ContainerState, Labels, Pod},
 };
 
 use super::{

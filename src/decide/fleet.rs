@@ -10,17 +10,16 @@ use super::{
     facts::{image_version, leadership},
 };
 use crate::model::{
+    advice::{evidence_line, next_step::NextStep},
     assessment::Assessment,
     evidence::Evidence,
-    evidence_line,
     exit_code::ExitCode,
     fact::Fact,
     fleet::ClusterId,
-    next_step::NextStep,
-    node::NodeView,
+    kube::workload::{ContainerState, Pod},
     observation::Observation,
+    server::node::NodeView,
     version::Version,
-    workload::{ContainerState, Pod},
 };
 
 /// How many times a disruption may restart a cluster's soak. One more fails the gate.

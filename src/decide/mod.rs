@@ -27,7 +27,8 @@ mod example_parts;
 mod tests;
 
 use crate::model::{
-    action::Action, blocker::Blocker, blue_green_run::Until, halt::Halt, halt_cause::HaltCause,
+    blue_green::blue_green_run::Until,
+    run::{action::Action, blocker::Blocker, halt::Halt, halt_cause::HaltCause},
 };
 
 /// The result of one pass of the decision loop.

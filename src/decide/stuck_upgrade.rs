@@ -11,18 +11,15 @@ use crate::{
         safety::gates,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, ProblemId},
-        blue_green::BlueGreenPhase,
-        blue_green_run::Until,
+        blue_green::{blue_green_run::Until, status::BlueGreenPhase},
+        check::waiver::Waiver,
         cluster::Cluster,
-        command::Command,
         fact::Fact,
-        next_step::NextStep,
+        kube::workload::{Pod, UpdateStrategy},
         observation::Observation,
-        record::RunRecord,
-        run_kind::RunKind,
-        waiver::Waiver,
-        workload::{Pod, UpdateStrategy},
+        run::{record::RunRecord, run_kind::RunKind},
     },
 };
 

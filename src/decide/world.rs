@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use super::observed::history::History;
 use crate::model::{
-    intent::DriverChange, names::PodName, observation::Observation, record::RunRecord,
-    workload::Pod,
+    kube::workload::Pod,
+    names::PodName,
+    observation::Observation,
+    run::{intent::DriverChange, record::RunRecord},
 };
 
 /// Everything that a decision depends on. Decisions use no client, clock or random numbers.

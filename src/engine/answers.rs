@@ -10,9 +10,9 @@ use futures::{
 
 use crate::{
     model::{
+        kube::workload::{ContainerState, Pod},
         names::PodName,
-        node::NodeView,
-        workload::{ContainerState, Pod},
+        server::node::NodeView,
     },
     ports::{BaoNodes, Clock, within_or},
 };

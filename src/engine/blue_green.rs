@@ -3,8 +3,13 @@
 use crate::{
     engine::WithDeadlines,
     model::{
-        blue_green::BlueGreenPhase, cluster::Cluster, colour_parts::ColourParts, fact::Fact,
-        hook::HookJob, names::Pool, revision::Revision, workload::Workload,
+        blue_green::{
+            colour_parts::ColourParts, hook::HookJob, revision::Revision, status::BlueGreenPhase,
+        },
+        cluster::Cluster,
+        fact::Fact,
+        kube::workload::Workload,
+        names::Pool,
     },
     ports::{BaoNodes, Clock, Colours, Freshness, PortError, Workloads},
 };

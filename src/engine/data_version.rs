@@ -7,13 +7,12 @@ use futures::future::join_all;
 use crate::{
     decide::facts::storage_advice,
     model::{
+        config::{server_config::Server, store::Store},
+        kube::workload::{ContainerState, Pod, Workload},
         names::PodName,
         observation::Observation,
         repair::{FileOperation, Scan, Volume},
-        server_config::Server,
-        store::Store,
         version::Version,
-        workload::{ContainerState, Pod, Workload},
     },
     ports::{
         Clock, PortError, WriteMode,

@@ -6,7 +6,7 @@ use std::{cell::Cell, time::Duration};
 use super::{Kube, Ports};
 use crate::{
     decide::safety::pod_deletion::{AgeLimit, ClaimAtRisk, Claims, PodDeletion},
-    model::{claim::MountedClaim, survey::Permission},
+    model::{kube::claim::MountedClaim, survey::Permission},
     ports::{Checkpoints, Clock, PortError, SendBy, Workloads},
 };
 

@@ -7,9 +7,11 @@ use jiff::Timestamp;
 
 use crate::{
     model::{
+        kube::{
+            warning::Warning,
+            workload::{ContainerState, Pod},
+        },
         observation::Observation,
-        warning::Warning,
-        workload::{ContainerState, Pod},
     },
     ports::Workloads,
 };

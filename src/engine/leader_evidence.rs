@@ -4,12 +4,12 @@
 use futures::future::join_all;
 
 use crate::{
-    decide::observed::voters_from_logs::{Listed, NAMES_MEMBER, newest},
     decide::{
         facts::server_log::{NEWER_HAS_LED, shows_newer_leader},
+        observed::voters_from_logs::{Listed, NAMES_MEMBER, newest},
         safety::irreversible,
     },
-    model::{observation::Observation, record::RunRecord},
+    model::{observation::Observation, run::record::RunRecord},
     ports::Workloads,
 };
 

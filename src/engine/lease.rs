@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 
 use crate::{
     event::EventKind,
-    model::halt::{Halt, HaltReason},
+    model::run::halt::{Halt, HaltReason},
     ports::{Clock, Lease, Leases, PortError, WriteMode, within},
 };
 

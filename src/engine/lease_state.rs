@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::{
-    model::halt::{Halt, HaltReason},
+    model::run::halt::{Halt, HaltReason},
     ports::Lease,
 };
 

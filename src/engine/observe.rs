@@ -14,14 +14,14 @@ use crate::{
     decide::facts::{cluster_ids, leadership, members, storage_type},
     engine::WithDeadlines,
     model::{
-        blocker::Blocker,
-        colour_parts::ColourParts,
+        blue_green::colour_parts::ColourParts,
         explanation::Explanation,
         fact::Fact,
+        kube::workload::{Pod, Workload},
         names::{PodName, Pool},
         observation::Observation,
-        raft::Membership,
-        workload::{Pod, Workload},
+        run::blocker::Blocker,
+        server::raft::Membership,
     },
     ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Workloads},
 };

@@ -6,7 +6,7 @@ use std::{future::poll_fn, pin::pin, task::Poll};
 use futures::future::{Either, select};
 use tokio::sync::watch;
 
-use crate::model::{blue_green_run::Until, exit_code::ExitCode};
+use crate::model::{blue_green::blue_green_run::Until, exit_code::ExitCode};
 
 /// Why a run is asked to stop.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

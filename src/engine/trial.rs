@@ -11,16 +11,18 @@ use crate::{
         },
     },
     model::{
-        destination::Purpose,
-        evidence_line::EvidenceLine,
-        probe::Target,
+        advice::evidence_line::EvidenceLine,
+        config::destination::Purpose,
+        kube::{
+            probe::Target,
+            workload::{ContainerState, Pod},
+        },
         repair::SealKey,
         trial::{
             Assignment, Control, Coverage, Data, Mounts, Outcome, Proof, Reason, Route, Stage,
             Symptom, Witness,
         },
         version::Version,
-        workload::{ContainerState, Pod},
     },
     ports::{
         Clock, PortError,

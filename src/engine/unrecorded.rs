@@ -9,13 +9,14 @@ use crate::{
     decide::run_choice::work::Relabeling,
     model::{
         cluster::Cluster,
+        config::{pending_change::LabelChanges, server_config::Server},
         evidence::VolumeVersion,
-        halt::{Halt, HaltReason},
+        kube::workload::Workload,
         names::PodRef,
-        pending_change::LabelChanges,
-        record::RunRecord,
-        server_config::Server,
-        workload::Workload,
+        run::{
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
     ports::{Checkpoints as _, Clock, Freshness, PortError, repair::RepairKube},
 };

@@ -7,8 +7,13 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    action::Action, blocker::Blocker, cluster_health::ClusterHealth, finding::Finding, halt::Halt,
-    names::PodName, plan::Plan, record::SnapshotRecord, verification::VerifyPhase,
+    check::finding::Finding,
+    cluster_health::ClusterHealth,
+    names::PodName,
+    run::{
+        action::Action, blocker::Blocker, halt::Halt, plan::Plan, record::SnapshotRecord,
+        verification::VerifyPhase,
+    },
     version::Version,
 };
 pub use timings::PodTimings;

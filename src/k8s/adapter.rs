@@ -29,12 +29,11 @@ use crate::{
     },
     model::{
         chart::Chart,
-        chart_hold::ChartHold,
         cluster::{Cluster, ImageFailurePolicy},
-        endpoint::Endpoints,
+        config::server_config::Server,
+        kube::{chart_hold::ChartHold, endpoint::Endpoints},
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
-        server_config::Server,
     },
     ports::{Clock, Freshness, PortError, SendBy},
 };

@@ -12,7 +12,9 @@ use super::{
 };
 use crate::{
     model::{
-        cluster::Cluster, fact::Fact, halt::Halt, pause::PauseRequest, record::RunRecord,
+        cluster::Cluster,
+        fact::Fact,
+        run::{halt::Halt, pause::PauseRequest, record::RunRecord},
         survey::Permission,
     },
     ports::{Checkpoints, Clock, Freshness, PortError, Progress, WriteMode},

@@ -7,7 +7,8 @@ use kube::{Api, Client, ResourceExt, api::ListParams, core::DynamicObject};
 
 use crate::{
     model::{
-        cluster::Cluster, fact::Fact, names::ClusterRef, platform::ApiGroup, sanitize::sanitized,
+        cluster::Cluster, fact::Fact, names::ClusterRef, platform::ApiGroup,
+        text::sanitize::sanitized,
     },
     ports::PortError,
 };

@@ -12,7 +12,7 @@ use serde_json::json;
 use super::adapter::Kube;
 use crate::{
     k8s::client::wire,
-    model::{names::ResourceVersion, sanitize::sanitized},
+    model::{names::ResourceVersion, text::sanitize::sanitized},
     ports::{Clock, Lease, Leases, PortError, WriteMode},
 };
 

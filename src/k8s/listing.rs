@@ -20,7 +20,7 @@ use crate::{
         names::ClusterRef,
         platform::{ApiGroup, Platform},
         rights::ClusterKind,
-        sanitize::sanitized,
+        text::sanitize::sanitized,
     },
     ports::PortError,
 };

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 use super::{adapter::Kube, client::wire};
 use crate::{
-    model::{last_result::Objects, sanitize::sanitized},
+    model::{run::last_result::Objects, text::sanitize::sanitized},
     ports::{Clock, PortError, WriteMode},
 };
 
@@ -106,7 +106,7 @@ fn sanitize(value: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{exit_code::ExitCode, last_result::StoredResult};
+    use crate::model::{exit_code::ExitCode, run::last_result::StoredResult};
 
     #[test]
     fn a_stored_result_is_read_without_control_characters_and_unknown_fields() {

@@ -7,8 +7,13 @@ use serde_json::{Value, json};
 use crate::{
     k8s::client::errors::clean,
     model::{
-        explanation::Cause, fact::Fact, names::is_name, pause::PauseRequest, record::RunRecord,
-        repair::Repair, sanitize::sanitized, waiver::Waiver,
+        check::waiver::Waiver,
+        explanation::Cause,
+        fact::Fact,
+        names::is_name,
+        repair::Repair,
+        run::{pause::PauseRequest, record::RunRecord},
+        text::sanitize::sanitized,
     },
     ports::PortError,
 };

@@ -2,9 +2,14 @@
 
 use serde::{Serialize, Serializer};
 
-use super::{
-    cluster_health::ClusterHealth, evidence_line::EvidenceLine, last_result::LastResult,
-    log_cause::LogCause, names::PodName, next_step::NextStep, raft::Membership, version::Version,
+use crate::model::{
+    advice::{evidence_line::EvidenceLine, next_step::NextStep},
+    cluster_health::ClusterHealth,
+    log_cause::LogCause,
+    names::PodName,
+    run::last_result::LastResult,
+    server::raft::Membership,
+    version::Version,
 };
 
 /// The state of each server, and the problems of the cluster.

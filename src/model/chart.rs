@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{command::Command, record::RunRecord};
+use crate::model::{advice::command::Command, run::record::RunRecord};
 
 /// The label that names the chart and its version.
 pub(crate) const CHART_LABEL: &str = "helm.sh/chart";

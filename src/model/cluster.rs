@@ -3,18 +3,19 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    blue_green::{BlueGreenSpec, BlueGreenStatus},
+use crate::model::{
+    blue_green::{
+        revision::Revision,
+        status::{BlueGreenSpec, BlueGreenStatus},
+    },
     chart::{Chart, TemplateOwner},
     explanation::Cause,
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
-    pause::PauseRequest,
     platform::{OperatorProfile, Platform},
-    record::RunRecord,
     repair::Repair,
-    revision::Revision,
     rights::Reference,
+    run::{pause::PauseRequest, record::RunRecord},
 };
 
 /// An `OpenBaoCluster` as read at one point in time. For a Helm chart cluster, the fields that

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fmt};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{names::PodName, raft};
+use crate::model::{names::PodName, server::raft};
 
 /// The reason shown in [`ClusterHealth::away`] for a server that is missing from the leader's Raft
 /// configuration.

@@ -4,25 +4,22 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 
-use super::{
-    backends::NamespaceSeals,
-    chart_hold::ChartHold,
-    claim::MountedClaim,
+use crate::model::{
+    config::{
+        pending_change::Pending,
+        server_config::{SealStatus, Server},
+    },
     explanation::Explanation,
     fact::Fact,
     inventory::Inventory,
-    kube_node::Nodes,
+    kube::{
+        chart_hold::ChartHold, claim::MountedClaim, kube_node::Nodes, service::Service,
+        template_revision::TemplateRevision, warning::Warning,
+    },
     names::PodName,
-    node::LeaderAnswer,
-    pending_change::Pending,
-    raft::Membership,
     repair::Repair,
-    server_config::{SealStatus, Server},
-    service::Service,
-    template_revision::TemplateRevision,
-    validity::Validity,
+    server::{backends::NamespaceSeals, node::LeaderAnswer, raft::Membership, validity::Validity},
     version::Version,
-    warning::Warning,
 };
 
 /// The inputs of an assessment. Only `engine::examine` reads them. A pod without an entry in a map

@@ -4,7 +4,7 @@ use std::{borrow::Cow, fmt, ops::Deref};
 
 use serde::{Deserialize, Serialize};
 
-use super::connection_failure::ConnectionFailure;
+use crate::model::server::connection_failure::ConnectionFailure;
 
 /// Rules read only the cause. JSON has only the text.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

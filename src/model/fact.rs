@@ -1,6 +1,6 @@
 //! An observed value, or the reason why it could not be observed.
 
-use super::explanation::{Cause, Explanation};
+use crate::model::explanation::{Cause, Explanation};
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};

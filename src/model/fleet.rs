@@ -4,8 +4,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    exit_code::ExitCode, finding::Finding, names::ClusterRef, next_step::NextStep, version::Version,
+use crate::model::{
+    advice::next_step::NextStep, check::finding::Finding, exit_code::ExitCode, names::ClusterRef,
+    version::Version,
 };
 
 /// Identifies an OpenBao cluster across Kubernetes clusters.

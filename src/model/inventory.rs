@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{
-    command::Command,
+use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     fact::Fact,
     names::PodName,
-    next_step::NextStep,
     repair::{Claim, ClaimState},
 };
 

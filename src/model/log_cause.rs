@@ -1,6 +1,6 @@
 //! The failures that baoctl recognizes in a server's log.
 
-use super::halt_cause::HaltCause;
+use crate::model::run::halt_cause::HaltCause;
 
 /// A kind of failure. Rules compare this, and never its description.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -4,18 +4,17 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::{
-    budget::DisruptionBudget,
+use crate::model::{
+    blue_green::{colour_parts::ColourParts, hook::HookJob, revision::Revision},
     cluster::Cluster,
-    colour_parts::ColourParts,
     fact::Fact,
-    hook::HookJob,
+    kube::{
+        budget::DisruptionBudget,
+        workload::{Pod, Workload},
+    },
     names::{PodName, Pool},
-    node::NodeView,
-    raft::Membership,
-    record::RunRecord,
-    revision::Revision,
-    workload::{Pod, Workload},
+    run::record::RunRecord,
+    server::{node::NodeView, raft::Membership},
 };
 
 /// The Kubernetes objects and server responses that one poll read.

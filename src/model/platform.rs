@@ -8,7 +8,7 @@ use std::{fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-use super::version::Version;
+use crate::model::version::Version;
 
 /// What manages a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,28 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    action::Action,
-    audit_device::AuditDevice,
-    backends::Backends,
-    certificate::ServerCertificate,
-    claim::MountedClaim,
+use crate::model::{
+    check::finding::Finding,
     cluster::ImageFailurePolicy,
-    dead_servers::Cleanup,
+    config::{audit_device::AuditDevice, pending_spec::PendingSpec, server_config::Server},
     evidence::{Evidence, unread},
     fact::Fact,
-    finding::Finding,
-    kube_node::KubeNode,
-    login_failure::LoginFailure,
+    kube::{
+        claim::MountedClaim, kube_node::KubeNode, replacement::Replacement, room::Room,
+        service::Service,
+    },
     names::PodName,
     observation::Observation,
-    pending_spec::PendingSpec,
-    raft::Autopilot,
-    replacement::Replacement,
-    reviewer_token::ReviewerToken,
-    room::Room,
-    server_config::Server,
-    service::Service,
+    run::action::Action,
+    server::{
+        backends::Backends, certificate::ServerCertificate, dead_servers::Cleanup,
+        login_failure::LoginFailure, raft::Autopilot, reviewer_token::ReviewerToken,
+    },
     version::Version,
 };
 

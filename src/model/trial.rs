@@ -2,11 +2,13 @@
 
 use std::{collections::BTreeSet, fmt};
 
-use super::{
-    change::{Aspect, Change},
-    destination::Destination,
+use crate::model::{
+    config::{
+        change::{Aspect, Change},
+        destination::Destination,
+    },
+    kube::probe::Probe,
     names::{ClusterRef, PodName},
-    probe::Probe,
     survey::Permission,
     version::Version,
 };
@@ -139,7 +141,7 @@ impl Assignment {
 /// A trial that need not be repeated for the same inputs.
 #[derive(Debug, Clone)]
 pub(crate) struct PassedTrial {
-    pub(crate) inputs: super::setting::Digest,
+    pub(crate) inputs: crate::model::config::setting::Digest,
     pub(crate) at: jiff::Timestamp,
     pub(crate) outcome: Outcome,
 }

@@ -4,7 +4,7 @@ use std::{cmp::Ordering, fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-use super::sanitize::sanitized;
+use crate::model::text::sanitize::sanitized;
 
 /// The maximum length of a version, including suffixes. It is the maximum length of an image tag
 /// (OCI distribution specification).

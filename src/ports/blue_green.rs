@@ -4,16 +4,16 @@ use serde_json::Value;
 
 use super::{Freshness, PodEvidence, PortError, WriteMode};
 use crate::model::{
-    blue_green::{BlueGreenStatus, PromotionHook},
+    blue_green::{
+        config_file::ConfigFile,
+        hook::HookJob,
+        public_service::PublicService,
+        revision::Revision,
+        status::{BlueGreenStatus, PromotionHook},
+    },
     cluster::Cluster,
-    config_file::ConfigFile,
-    hook::HookJob,
+    kube::{room::Room, volume::Volume, workload::Workload},
     names::PodName,
-    public_service::PublicService,
-    revision::Revision,
-    room::Room,
-    volume::Volume,
-    workload::Workload,
 };
 
 /// Reads and writes the blue and green objects, the public Service, and the status that records

@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 use super::PortError;
 use crate::model::{
-    chart_hold::ChartHold,
-    kube_node::{KubeNode, Nodes},
+    kube::{
+        chart_hold::ChartHold,
+        kube_node::{KubeNode, Nodes},
+    },
     names::PodName,
-    validity::Validity,
+    server::validity::Validity,
 };
 
 pub(crate) trait ExamineKube {

@@ -34,22 +34,21 @@ use jiff::Timestamp;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::model::{
-    action::Hold,
-    budget::DisruptionBudget,
-    claim::MountedClaim,
     cluster::Cluster,
+    config::server_config::Server,
     fact::Fact,
-    halt::Halt,
-    kube_node::KubeNode,
+    kube::{
+        budget::DisruptionBudget,
+        claim::MountedClaim,
+        kube_node::KubeNode,
+        other_container::OtherContainer,
+        service::Service,
+        warning::Warning,
+        workload::{Pod, Workload},
+    },
     names::{PodName, PodRef, Pool, ResourceVersion},
-    other_container::OtherContainer,
-    pause::PauseRequest,
-    record::RunRecord,
-    server_config::Server,
-    service::Service,
+    run::{action::Hold, halt::Halt, pause::PauseRequest, record::RunRecord},
     survey::Permission,
-    warning::Warning,
-    workload::{Pod, Workload},
 };
 
 /// Whether a write is applied, or is only a dry run (`dryRun=All`).

@@ -4,16 +4,18 @@ use std::path::Path;
 
 use super::PortError;
 use crate::model::{
-    backends::Backends,
-    certificate::ServerCertificate,
+    config::server_config::SealStatus,
     fact::Fact,
+    kube::workload::Pod,
     names::PodName,
-    node::NodeView,
-    raft::{Autopilot, Membership},
-    record::SnapshotRecord,
-    server_config::SealStatus,
+    run::record::SnapshotRecord,
+    server::{
+        backends::Backends,
+        certificate::ServerCertificate,
+        node::NodeView,
+        raft::{Autopilot, Membership},
+    },
     survey::Login,
-    workload::Pod,
 };
 
 /// Sends requests to individual servers of the cluster.

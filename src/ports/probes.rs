@@ -2,12 +2,11 @@
 
 use super::PortError;
 use crate::model::{
-    backends::{MountState, NamespaceSeal},
+    config::seal_service::SealTest,
     evidence::SealReport,
-    probe::Probe,
+    kube::{probe::Probe, workload::Pod},
     repair::Marker,
-    seal_service::SealTest,
-    workload::Pod,
+    server::backends::{MountState, NamespaceSeal},
 };
 
 /// Tests parts of one server.

@@ -6,14 +6,16 @@ use secrecy::SecretString;
 
 use super::{PortError, Probes, WriteMode, examine::ExamineKube};
 use crate::model::{
+    config::server_config::Server,
     fact::Fact,
     inventory::{Inventory, PersistentVolume, Supply},
+    kube::{
+        template_revision::TemplateRevision,
+        workload::{Pod, Workload},
+    },
     names::{PodName, PodRef},
-    record::RunRecord,
     repair::{Claim, FileOperation, Marker, MountIds, Repair, SealKey, Volume},
-    server_config::Server,
-    template_revision::TemplateRevision,
-    workload::{Pod, Workload},
+    run::record::RunRecord,
 };
 
 /// The records stored in the run annotation: an unfinished repair, an unfinished upgrade, or both.

@@ -4,13 +4,13 @@ use std::{collections::BTreeMap, time::Duration};
 
 use super::{Inspection, PortError, SendBy};
 use crate::model::{
-    checked_input::{Source, SourceVersion},
+    config::{
+        checked_input::{Source, SourceVersion},
+        pending_change::Difference,
+        server_config::Server,
+    },
+    kube::{probe::Probe, replacement::Replacement, workload::Workload},
     names::PodName,
-    pending_change::Difference,
-    probe::Probe,
-    replacement::Replacement,
-    server_config::Server,
-    workload::Workload,
 };
 
 pub(crate) trait Replacements {

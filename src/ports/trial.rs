@@ -2,12 +2,14 @@
 
 use super::{PortError, repair::TemporaryRoot};
 use crate::model::{
-    destination::Address,
-    node::NodeView,
-    probe::{Probe, ProbeRun},
+    config::destination::Address,
+    kube::{
+        probe::{Probe, ProbeRun},
+        workload::Pod,
+    },
+    server::node::NodeView,
     trial::{Control, Design, Skeleton, Stage, Witness},
     version::Version,
-    workload::Pod,
 };
 
 /// What the server's process has printed so far, without credentials.

@@ -2,7 +2,7 @@
 
 use std::{fmt::Debug, io};
 
-use crate::model::verification::VerifyContext;
+use crate::model::run::verification::VerifyContext;
 
 /// The user's `--verify` command, which can be started repeatedly.
 pub(crate) trait VerifyCommand: Debug {

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::halt::HaltReason;
+use crate::model::run::halt::HaltReason;
 
 /// The expected outcome of a scenario.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

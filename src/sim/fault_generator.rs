@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::model::{version::Version, waiver::Waiver};
+use crate::model::{check::waiver::Waiver, version::Version};
 
 use super::{
     commits::Part,

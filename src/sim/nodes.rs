@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use super::{answer::Answer, network::Reply, world::Shared};
 use crate::{
     bao::{Chunks, Transport},
-    model::{certificate::ServerCertificate, names::PodName, workload::Pod},
+    model::{kube::workload::Pod, names::PodName, server::certificate::ServerCertificate},
     ports::PortError,
 };
 

@@ -9,7 +9,7 @@ use super::{
     oracle::STRANGER,
     world::World,
 };
-use crate::model::pause::PauseRequest;
+use crate::model::run::pause::PauseRequest;
 
 /// The other user's username and field manager name.
 pub(super) const OTHER_USER: &str = "somebody";

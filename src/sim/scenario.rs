@@ -14,7 +14,7 @@ use super::{
     strategy::{Gate, Strategy},
     token::TokenKind,
 };
-use crate::model::{retention::ClaimRetention, version::Version, waiver::Waiver};
+use crate::model::{check::waiver::Waiver, kube::retention::ClaimRetention, version::Version};
 
 /// The cluster, upgrade and faults that a rehearsal simulates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

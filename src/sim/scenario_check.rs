@@ -8,7 +8,7 @@ use super::{
     scenario::{OperatorState, Planned, Scenario, Shape},
     scenario_error::ScenarioError,
 };
-use crate::model::{image::is_reference, version::Version, waiver::Waiver};
+use crate::model::{check::waiver::Waiver, image::is_reference, version::Version};
 
 /// The values that `--order` accepts.
 const ORDERS: [&str; 3] = ["auto", "reverse-ordinal", "leader-last"];

@@ -1,6 +1,6 @@
 //! Explains to its author why a scenario file is invalid.
 
-use crate::model::yaml::{self, YamlError, place};
+use crate::model::text::yaml::{self, YamlError, place};
 
 use super::scenario::Scenario;
 

@@ -1,7 +1,7 @@
 //! Progress messages for the actions of a run.
 
 use super::run_text::RunText;
-use crate::model::action::{Action, Hold, MemberChange, ReleaseBy};
+use crate::model::run::action::{Action, Hold, MemberChange, ReleaseBy};
 
 /// Returns true if the action is reported when it starts rather than when it completes. This
 /// applies to disruptive actions and to snapshots, which can be slow.

@@ -5,10 +5,12 @@ use std::borrow::Cow;
 use crate::{
     event::EventKind,
     model::{
-        action::Action,
-        check::CheckId,
-        finding::{Finding, Verdict},
-        remark::{self, Remark},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            remark::{self, Remark},
+        },
+        run::action::Action,
     },
 };
 

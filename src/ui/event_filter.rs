@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
     event::EventKind,
-    model::{action::Action, names::PodName},
+    model::{names::PodName, run::action::Action},
 };
 
 /// Filters out routine events: the intermediate steps of a pod's replacement, the brief loss of a

@@ -45,7 +45,7 @@ use std::io::{self, Write};
 
 use crate::{
     event::{Event, EventKind},
-    model::{json_template::JsonTemplate, next_step::NextStep},
+    model::{advice::next_step::NextStep, text::json_template::JsonTemplate},
 };
 
 use self::{

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::{
     event::{Event, SCHEMA},
-    model::ci_commands::escape_json,
+    model::text::ci_commands::escape_json,
 };
 
 use super::{Renderer, document::Document};

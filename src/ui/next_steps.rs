@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::model::next_step::NextStep;
+use crate::model::advice::next_step::NextStep;
 
 use super::style::{Look, Tone};
 

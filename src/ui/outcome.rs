@@ -6,8 +6,10 @@ use std::{
 };
 
 use crate::model::{
-    cluster_health::ClusterHealth, evidence_line, fleet::ClusterId, names::PodName,
-    next_step::NextStep,
+    advice::{evidence_line, next_step::NextStep},
+    cluster_health::ClusterHealth,
+    fleet::ClusterId,
+    names::PodName,
 };
 
 use super::{
@@ -292,8 +294,8 @@ mod tests {
         model::{
             cluster_health::ClusterHealth,
             exit_code::ExitCode,
-            halt::{Halt, HaltReason},
             names::{ClusterRef, PodName},
+            run::halt::{Halt, HaltReason},
         },
     };
 

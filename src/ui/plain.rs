@@ -7,7 +7,7 @@ use std::{
 
 use crate::{
     event::{Event, EventKind},
-    model::blocker::Blocker,
+    model::run::blocker::Blocker,
 };
 
 use jiff::{SignedDuration, Timestamp};
@@ -289,7 +289,7 @@ impl<W: Write> Renderer for Plain<W> {
 
 #[cfg(test)]
 mod tests {
-    use crate::model::{finding::Finding, names::PodName};
+    use crate::model::{check::finding::Finding, names::PodName};
 
     use super::*;
 

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::model::{plan::Plan, redact::REDACTED, server_config::ConfigChange};
+use crate::model::{config::server_config::ConfigChange, run::plan::Plan, text::redact::REDACTED};
 
 use super::{
     style::{Look, Tone},
@@ -121,11 +121,10 @@ fn changes(all: &[ConfigChange], look: Look) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use crate::model::{
-        intent::Order,
+        check::waiver::Waiver,
         names::{ClusterRef, PodName, Pool},
-        plan::PlanStep,
+        run::{intent::Order, plan::PlanStep},
         version::Version,
-        waiver::Waiver,
     };
 
     use crate::ui::style::Detail;

@@ -6,11 +6,13 @@ use textwrap::core::display_width;
 
 use super::wording::sentence;
 use crate::model::{
-    check::CheckId,
+    advice::next_step::StepKind,
+    check::{
+        CheckId,
+        finding::{Finding, Verdict, reported},
+        remark::{self, Brief, Remark},
+    },
     exit_code::ExitCode,
-    finding::{Finding, Verdict, reported},
-    next_step::StepKind,
-    remark::{self, Brief, Remark},
 };
 
 use super::{
@@ -204,7 +206,7 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
         is_consequence |= step.kind == Some(StepKind::Unchanged);
         is_new
     });
-    error.hint = crate::model::next_step::paragraph(&error.next_steps);
+    error.hint = crate::model::advice::next_step::paragraph(&error.next_steps);
     Some(Document::UpgradeResult(run))
 }
 
@@ -276,7 +278,7 @@ fn row(
 #[cfg(test)]
 mod tests {
     use crate::{
-        model::next_step::NextStep,
+        model::advice::next_step::NextStep,
         ui::{
             document::{ErrorBody, UpgradeResult},
             style::Detail,

@@ -11,7 +11,7 @@ use super::{
     style::{Look, Tone},
     table, wording,
 };
-use crate::model::{record::SnapshotRecord, repair::Report};
+use crate::model::{repair::Report, run::record::SnapshotRecord};
 
 /// Writes a table of the servers' states, then the planned steps and the warnings.
 pub(crate) fn plan(

@@ -13,7 +13,7 @@ use super::{
     Format, Renderer as _, Screen, bar::Transfer, document::Document, ndjson::Ndjson,
     next_steps::Steps, repair::warning, status_line::StatusLine, style::Tone,
 };
-use crate::model::{next_step::NextStep, repair::Event};
+use crate::model::{advice::next_step::NextStep, repair::Event};
 
 /// The silence after which the event stream gets a heartbeat.
 const SILENCE: Duration = Duration::from_secs(4);

@@ -3,12 +3,11 @@
 use crate::{
     event::{Event, EventKind},
     model::{
-        evidence_line,
+        advice::{evidence_line, next_step},
+        check::finding::{Finding, Verdict},
         exit_code::ExitCode,
-        finding::{Finding, Verdict},
         fleet::{MemberReport, MemberState},
         names::PodName,
-        next_step,
     },
 };
 

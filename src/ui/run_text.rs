@@ -1,6 +1,6 @@
 //! The messages about a run that differ between operator and Helm chart clusters.
 
-use crate::model::record::RunRecord;
+use crate::model::run::record::RunRecord;
 
 pub(crate) struct RunText {
     pub(crate) begun: &'static str,

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use serde_json::{Value, json};
 
 use super::policy;
-use crate::model::{next_step::NextStep, rights::Purpose};
+use crate::model::{advice::next_step::NextStep, rights::Purpose};
 
 /// The name of the policy and of the role.
 pub(crate) const ROLE: &str = "baoctl-repair";

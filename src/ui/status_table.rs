@@ -4,14 +4,12 @@ use std::io::{self, Write};
 
 use crate::model::{
     assessment::{Assessment, Problem, ProblemId},
-    blue_green_run::Until,
+    blue_green::blue_green_run::Until,
     cluster_health::ClusterHealth,
     explanation::Cause,
-    last_result::LastResult,
     names::PodName,
-    record::RunRecord,
     repair::Repair,
-    run_kind::RunKind,
+    run::{last_result::LastResult, record::RunRecord, run_kind::RunKind},
 };
 
 use super::{

@@ -7,7 +7,7 @@ use textwrap::{
     core::{Word, display_width},
 };
 
-use crate::model::{ci_commands::escape_text, finding::Verdict};
+use crate::model::{check::finding::Verdict, text::ci_commands::escape_text};
 
 use super::columns::Columns;
 

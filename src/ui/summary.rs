@@ -3,7 +3,10 @@
 use std::fmt::Write;
 
 use super::wording::sentence;
-use crate::model::{finding::Verdict, next_step::NextStep, remark};
+use crate::model::{
+    advice::next_step::NextStep,
+    check::{finding::Verdict, remark},
+};
 
 use super::{
     document::Document,

@@ -4,7 +4,11 @@ use jiff::Timestamp;
 
 use crate::{
     event::{EventKind, PodTimings},
-    model::{blocker::Blocker, names::PodName, verification, version::Version},
+    model::{
+        names::PodName,
+        run::{blocker::Blocker, verification},
+        version::Version,
+    },
 };
 
 use super::{

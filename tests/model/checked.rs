@@ -7,7 +7,7 @@ use std::{
     sync::Mutex,
 };
 
-use baoctl::model::{halt::HaltReason, intent::Order};
+use baoctl::model::run::{halt::HaltReason, intent::Order};
 use stateright::{Model, Property};
 
 use crate::{

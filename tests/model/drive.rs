@@ -9,11 +9,13 @@ use baoctl::{
         world::World as Given,
     },
     model::{
-        action::{Action, Hold, ReleaseBy},
-        blocker::Blocker,
-        halt::HaltReason,
         names::Pool,
         observation::Observation,
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            blocker::Blocker,
+            halt::HaltReason,
+        },
     },
 };
 
@@ -144,7 +146,7 @@ impl Drive {
         if history.begun && !history.operator_quiet {
             let given = Given {
                 run: &run,
-                driver_change: baoctl::model::intent::DriverChange::None,
+                driver_change: baoctl::model::run::intent::DriverChange::None,
                 start_timeout: baoctl::decide::facts::limits::START_TIMEOUT,
                 observed: &observed,
                 history: &history,
@@ -177,7 +179,7 @@ impl Drive {
 
     fn ask(
         &self,
-        run: &baoctl::model::record::RunRecord,
+        run: &baoctl::model::run::record::RunRecord,
         observed: &Observation,
         history: &History,
     ) -> Decision {
@@ -186,7 +188,7 @@ impl Drive {
         self.mutant.bend_facts(&mut observed, &mut history);
         let decision = strategy::decide(&Given {
             run,
-            driver_change: baoctl::model::intent::DriverChange::None,
+            driver_change: baoctl::model::run::intent::DriverChange::None,
             start_timeout: baoctl::decide::facts::limits::START_TIMEOUT,
             observed: &observed,
             history: &history,

@@ -18,7 +18,7 @@ mod state; // the model state
 mod view; // converts the model state to the inputs of `decide`
 mod world; // state transitions that baoctl does not cause
 
-use baoctl::model::intent::Order;
+use baoctl::model::run::intent::Order;
 
 use checked::{Checked, Config};
 use explored::{explore, violated};

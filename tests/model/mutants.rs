@@ -6,13 +6,15 @@ use std::time::Duration;
 use baoctl::{
     decide::{Decision, observed::history::History},
     model::{
-        action::{Action, ReleaseBy},
         fact::Fact,
+        kube::workload::{Pod, UpdateStrategy},
         names::Pool,
-        node::NodeView,
         observation::Observation,
-        record::RunRecord,
-        workload::{Pod, UpdateStrategy},
+        run::{
+            action::{Action, ReleaseBy},
+            record::RunRecord,
+        },
+        server::node::NodeView,
     },
 };
 

@@ -4,7 +4,7 @@
 //! that affects a decision, so the state space is finite. Pods have no UIDs: when a pod is
 //! recreated, references to the previous pod are marked as `outlived`.
 
-use baoctl::model::halt::HaltReason;
+use baoctl::model::run::halt::HaltReason;
 
 /// The maximum number of voters in the model.
 pub(crate) const MOST: usize = 5;

@@ -15,20 +15,24 @@ use baoctl::{
         recent_commits::{Commit, Commits},
     },
     model::{
-        blue_green::BlueGreenSpec,
+        blue_green::status::BlueGreenSpec,
         cluster::{
             Cluster, ClusterSpec, ClusterStatus, Condition, OperationLock, OwnershipMarks,
             UpgradeStatus,
         },
         fact::Fact,
-        intent::Order,
+        kube::workload::{ContainerState, Pod as PodView, UpdateStrategy, Workload},
         names::{ClusterRef, PodName, PodRef, Pool, ResourceVersion},
-        node::{Health, LeaderAnswer, NodeView},
         observation::Observation,
-        raft::{Membership, Peer},
-        record::{PinnedTarget, RunRecord},
+        run::{
+            intent::Order,
+            record::{PinnedTarget, RunRecord},
+        },
+        server::{
+            node::{Health, LeaderAnswer, NodeView},
+            raft::{Membership, Peer},
+        },
         version::Version,
-        workload::{ContainerState, Pod as PodView, UpdateStrategy, Workload},
     },
 };
 use jiff::Timestamp;
@@ -110,7 +114,7 @@ impl Fixed {
                 replicas: u32::from(n),
                 strategy: UpdateStrategy::OnDelete,
                 ordered_ready: true,
-                retention: baoctl::model::retention::ClaimRetention::default(),
+                retention: baoctl::model::kube::retention::ClaimRetention::default(),
                 image: None,
                 template_by: None,
                 is_managed_by_baoctl: false,

@@ -12,7 +12,7 @@ use clap::{Arg, ArgAction, ArgMatches, CommandFactory as _, parser::ValueSource}
 
 use self::class::Class;
 use super::{Cli, one_way::SWITCHED_ON, target::TargetArgs};
-use crate::model::{command::Command, names::ClusterRef};
+use crate::model::{advice::command::Command, names::ClusterRef};
 
 static DEFINITIONS: LazyLock<clap::Command> = LazyLock::new(|| {
     let mut root = Cli::command();

@@ -13,7 +13,7 @@ use crate::{
         kind::KindArg,
         target::TargetArgs,
     },
-    model::waiver::Waiver,
+    model::check::waiver::Waiver,
 };
 
 impl Typed {

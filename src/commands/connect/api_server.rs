@@ -5,7 +5,9 @@ use std::fmt;
 use crate::{
     error::Error,
     k8s::{ConnectError, Connection},
-    model::{command::Command, exit_code::ExitCode, names::ClusterRef, nearest::nearest},
+    model::{
+        advice::command::Command, exit_code::ExitCode, names::ClusterRef, text::nearest::nearest,
+    },
     ports::PortError,
 };
 

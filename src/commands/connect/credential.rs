@@ -22,8 +22,10 @@ use crate::{
     error::Error,
     input,
     model::{
-        cluster::Cluster, exit_code::ExitCode, missing_flag::MissingFlag, names::is_name,
-        waiver::Waiver,
+        check::{missing_flag::MissingFlag, waiver::Waiver},
+        cluster::Cluster,
+        exit_code::ExitCode,
+        names::is_name,
     },
 };
 

@@ -7,7 +7,7 @@ use crate::{
     cli::{kind::KindArg, target::TargetArgs},
     error::Error,
     k8s::{self, ClusterIdentity, Connection, LoginError, RequestDeadline, ResolvedContexts},
-    model::{command::Command, exit_code::ExitCode, names::ClusterRef, platform::ApiGroup},
+    model::{advice::command::Command, exit_code::ExitCode, names::ClusterRef, platform::ApiGroup},
 };
 
 /// Everything that selects one cluster.

@@ -8,7 +8,7 @@ use super::first_reads::FirstReads;
 use crate::{
     error::Error,
     k8s::{self, ClusterFilter},
-    model::{command::Command, exit_code::ExitCode, names::ClusterRef, platform::Platform},
+    model::{advice::command::Command, exit_code::ExitCode, names::ClusterRef, platform::Platform},
     ports::{Clock, PortError, within},
 };
 

@@ -20,9 +20,11 @@ use crate::{
     input,
     model::{
         cluster::Cluster,
-        endpoint::{Endpoint, Endpoints, Route},
         exit_code::ExitCode,
-        workload::Pod,
+        kube::{
+            endpoint::{Endpoint, Endpoints, Route},
+            workload::Pod,
+        },
     },
     ports::PortError,
 };

@@ -42,13 +42,15 @@ use crate::{
     error::Error,
     k8s::{self, ClusterIdentity, Direct, Kube, OperatorAccount, PortForward},
     model::{
+        check::missing_flag::MissingFlag,
         cluster::Cluster,
-        endpoint::{Caller, DEFAULT_PORT, Endpoints, Route},
         exit_code::ExitCode,
-        intent::StepDownVia,
-        missing_flag::MissingFlag,
+        kube::{
+            endpoint::{Caller, DEFAULT_PORT, Endpoints, Route},
+            workload::Pod,
+        },
         names::ClusterRef,
-        workload::Pod,
+        run::intent::StepDownVia,
     },
     ports::{Dial, PortError, Stream},
 };

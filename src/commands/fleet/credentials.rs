@@ -19,9 +19,9 @@ use crate::{
     error::Error,
     input,
     model::{
+        check::waiver::Waiver,
         exit_code::ExitCode,
         fleet::{Credential, CredentialUse},
-        waiver::Waiver,
     },
 };
 

@@ -23,13 +23,13 @@ use crate::{
     error::Error,
     input::{self, Limit},
     model::{
+        check::waiver::Waiver,
         exit_code::ExitCode,
         fleet::ClusterId,
         names::ClusterRef,
         platform::ApiGroup,
+        text::yaml::{self, YamlError},
         version::Version,
-        waiver::Waiver,
-        yaml::{self, YamlError},
     },
 };
 

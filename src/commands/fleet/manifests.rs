@@ -31,10 +31,10 @@ use crate::{
     decide::trial,
     error::Error,
     model::{
-        chart_hold::ChartHold,
         cluster::Cluster,
         exit_code::ExitCode,
         fleet::{Credential, FleetStrategy},
+        kube::chart_hold::ChartHold,
         names::is_name,
         rights::{ClusterKind, Grants, Purpose, ReplaceableStorage, Role, Rule, Subject},
         version_data::VersionData,

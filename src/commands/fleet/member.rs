@@ -33,14 +33,14 @@ use crate::{
     },
     error::Error,
     model::{
+        check::waiver::Waiver,
         exit_code::ExitCode,
         fleet::{ClusterId, FleetStrategy},
-        intent::{DriverChange, OrderChoice},
         rights::ClusterKind,
+        run::intent::{DriverChange, OrderChoice},
+        text::yaml::YamlError,
         version::Version,
         version_data::VersionData,
-        waiver::Waiver,
-        yaml::YamlError,
     },
     ui::Screen,
 };

@@ -15,11 +15,13 @@ use crate::{
     },
     error::Error,
     model::{
-        check::CheckId,
+        advice::next_step::NextStep,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict, reported},
+            missing_flag::MissingFlag,
+        },
         exit_code::ExitCode,
-        finding::{Finding, Verdict, reported},
-        missing_flag::MissingFlag,
-        next_step::NextStep,
     },
     ui::{document::Document, preflight_table, wording::sentence},
 };

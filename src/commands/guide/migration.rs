@@ -22,11 +22,11 @@ use crate::{
     },
     error::Error,
     model::{
-        chart_hold::switch_to_on_delete,
-        command::Command,
+        advice::command::Command,
+        config::store::{Store, StoreKind},
         exit_code::ExitCode,
+        kube::chart_hold::switch_to_on_delete,
         repair::Goal,
-        store::{Store, StoreKind},
     },
     ports::repair::RepairKube as _,
 };

@@ -5,7 +5,7 @@ use crate::{
     commands::preflight::standalone,
     decide::{facts::storage_advice, preflight::restart_offer},
     error::Error,
-    model::{command::Command, finding::Finding, node::NodeView},
+    model::{advice::command::Command, check::finding::Finding, server::node::NodeView},
 };
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -12,7 +12,7 @@ use crate::{
     commands::{connect::Destinations, output::suggestions::Suggestions},
     engine::{Stop, StopReason},
     error::Error,
-    model::{exit_code::ExitCode, next_step::NextStep},
+    model::{advice::next_step::NextStep, exit_code::ExitCode},
     ui::{Screen, outcome, questions::Unanswered, status_line::StatusLine, style::Tone},
 };
 

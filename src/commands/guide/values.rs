@@ -12,18 +12,15 @@ use crate::{
     decide::facts::{image_version, storage_advice::Release},
     error::Error,
     model::{
+        advice::{command::Command, next_step::NextStep},
         chart::{InstalledChart, TemplateOwner, helm_upgrade_to, nested},
-        chart_hold::ChartHold,
-        check::CheckId,
-        command::Command,
+        check::{CheckId, finding::Verdict, remark},
+        config::server_config::Server,
         exit_code::ExitCode,
-        finding::Verdict,
         image,
-        next_step::NextStep,
+        kube::chart_hold::ChartHold,
         observation::Observation,
-        pause::PauseRequest,
-        remark,
-        server_config::Server,
+        run::pause::PauseRequest,
         version::Version,
     },
     ports::{Inspection, Workloads as _},
@@ -229,7 +226,7 @@ mod tests {
     fn the_values_have_only_what_changes_and_keep_the_tag_a_string() {
         let values = |next| {
             let lines = image_values("example.com/openbao/openbao:2.6.2", next);
-            crate::model::yaml::read::<serde_json::Value>(&lines.join("\n")).expect("YAML")
+            crate::model::text::yaml::read::<serde_json::Value>(&lines.join("\n")).expect("YAML")
                 ["server"]["image"]
                 .clone()
         };

@@ -9,7 +9,8 @@ use crate::{
     engine::{self, examine::Occasion},
     error::Error,
     model::{
-        assessment::Problem, chart_hold::ALL_PODS, exit_code::ExitCode, pause::PauseRequest, remark,
+        assessment::Problem, check::remark, exit_code::ExitCode, kube::chart_hold::ALL_PODS,
+        run::pause::PauseRequest,
     },
     ports::{Clock as _, Freshness},
     ui::wording::sentence,

@@ -8,7 +8,10 @@ use clap::{CommandFactory, error::ErrorKind};
 use crate::{
     cli::{Cli, Command, rehearse::RehearseCommand},
     error::Error,
-    model::{command::Command as ShellCommand, exit_code::ExitCode, next_step::NextStep},
+    model::{
+        advice::{command::Command as ShellCommand, next_step::NextStep},
+        exit_code::ExitCode,
+    },
     ui::document::{
         Document, FleetReport, PreflightReport, RehearsalReport, SupportBundle, UpgradePlan,
         UpgradeResult, UpgradeStatus, VersionInfo,

@@ -11,7 +11,7 @@ use crate::{
     commands::{connect::session::Session, shown},
     error::Error,
     event::Event,
-    model::{exit_code::ExitCode, names::PodName, next_step::NextStep},
+    model::{advice::next_step::NextStep, exit_code::ExitCode, names::PodName},
     ports::Clock,
     ui::{
         Renderer,

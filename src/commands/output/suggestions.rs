@@ -10,14 +10,15 @@ use crate::{
     event::{Event, EventKind},
     k8s::OperatorAccount,
     model::{
+        advice::{
+            command::Command,
+            next_step::{self, NextStep},
+        },
         assessment::Assessment,
-        blocker::Blocker,
-        command::Command,
-        finding::Finding,
-        halt::Halt,
-        next_step::{self, NextStep},
+        check::finding::Finding,
         platform::Platform,
-        pod_client::PodClients,
+        run::{blocker::Blocker, halt::Halt},
+        server::pod_client::PodClients,
     },
     ui::document::{Document, ErrorBody},
 };

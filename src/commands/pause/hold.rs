@@ -6,15 +6,16 @@ use crate::{
     decide::assessment::{finish_rollout, is_rollout_pending},
     error::Error,
     model::{
-        action::Hold,
-        chart_hold::{ALL_PODS, ChartHold, print_role},
+        advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
-        command::Command,
         exit_code::ExitCode,
         fact::Fact,
+        kube::{
+            chart_hold::{ALL_PODS, ChartHold, print_role},
+            workload::Workload,
+        },
         names::Pool,
-        next_step::NextStep,
-        workload::Workload,
+        run::action::Hold,
     },
     ports::{
         Checkpoints as _, Clock, Freshness, Leases as _, PortError, Workloads as _, WriteMode,

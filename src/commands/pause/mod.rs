@@ -26,8 +26,14 @@ use crate::{
     decide::run_choice::{Goal, pause_to_end, refuse_doubtful_spec, refuse_to_unpause},
     error::Error,
     model::{
-        chart_hold::ChartHold, cluster::Cluster, command::Command, exit_code::ExitCode, fact::Fact,
-        intent::DriverChange, next_step::NextStep, pause::PauseRequest, remark, repair::Repair,
+        advice::{command::Command, next_step::NextStep},
+        check::remark,
+        cluster::Cluster,
+        exit_code::ExitCode,
+        fact::Fact,
+        kube::chart_hold::ChartHold,
+        repair::Repair,
+        run::{intent::DriverChange, pause::PauseRequest},
     },
     ports::{Checkpoints as _, Clock, PortError},
     ui::{

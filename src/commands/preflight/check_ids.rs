@@ -5,7 +5,12 @@ use crate::{
     commands::shown,
     decide::preflight,
     error::Error,
-    model::{check::CheckId, command, exit_code::ExitCode, finding::Finding, nearest::nearest},
+    model::{
+        advice::command,
+        check::{CheckId, finding::Finding},
+        exit_code::ExitCode,
+        text::nearest::nearest,
+    },
     ui::{
         Screen,
         document::{Check, CheckList, Document},

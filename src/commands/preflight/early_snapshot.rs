@@ -8,7 +8,7 @@ use crate::{
     bao::Transport,
     commands::{connect::session::Session, snapshot},
     error::Error,
-    model::{check::CheckId, finding::Finding},
+    model::check::{CheckId, finding::Finding},
     ports::Clock,
     ui::Screen,
 };

@@ -10,11 +10,13 @@ use crate::{
     decide::{facts::pending::changed_key, preflight::idle},
     error::Error,
     model::{
-        check::CheckId,
-        finding::{Finding, Verdict},
-        server_config::Server,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            waiver::Waiver,
+        },
+        config::server_config::Server,
         trial::{Assignment, Reason},
-        waiver::Waiver,
     },
     ports::Clock,
     ui::Screen,

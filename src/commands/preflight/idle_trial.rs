@@ -15,10 +15,10 @@ use crate::{
     decide::trial::{idle, waiver},
     error::Error,
     model::{
-        finding::Verdict,
+        advice::next_step::NextStep,
+        check::finding::Verdict,
+        config::setting::SealSecret,
         names::is_name,
-        next_step::NextStep,
-        setting::SealSecret,
         trial::{Assignment, Proof},
     },
     ports::{Clock, within_or},

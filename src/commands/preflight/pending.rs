@@ -13,11 +13,13 @@ use crate::{
     error::Error,
     k8s::Comparing,
     model::{
+        config::{
+            pending_change::{Doubt, Pending},
+            server_config::Server,
+        },
         exit_code::ExitCode,
         image,
         observation::Observation,
-        pending_change::{Doubt, Pending},
-        server_config::Server,
     },
     ports::{Clock, PortError, of_requests, within},
 };

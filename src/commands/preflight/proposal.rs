@@ -21,8 +21,9 @@ use crate::{
     input::{self, Limit},
     k8s::{Comparing, Manifests, RenderedObjects},
     model::{
-        exit_code::ExitCode, fact::Fact, image, names::Pool, observation::Observation,
-        pending_change::Pending, survey::Survey, version::Version, workload::Workload,
+        config::pending_change::Pending, exit_code::ExitCode, fact::Fact, image,
+        kube::workload::Workload, names::Pool, observation::Observation, survey::Survey,
+        version::Version,
     },
     ports::{Clock, Freshness, Inspection, of_requests, within},
 };

@@ -32,12 +32,14 @@ use crate::{
     error::Error,
     model::{
         assessment::ProblemId,
-        checked_input::ConfigVersion,
+        config::{
+            checked_input::ConfigVersion,
+            pending_change::{Pending, PendingChange},
+            server_config::Server,
+        },
         evidence::{Evidence, VolumeVersion},
         fact::Fact,
         observation::Observation,
-        pending_change::{Pending, PendingChange},
-        server_config::Server,
     },
     ports::{Clock, Inspection, Leases as _, of_requests, within},
 };

@@ -6,11 +6,10 @@ use crate::{
     commands::connect::first_reads::PAUSE,
     decide::{facts::pod_failure, preflight::only_unknown},
     model::{
-        check::{CheckId, Excuse},
-        connection_failure::ConnectionFailure,
+        check::{CheckId, Excuse, finding::Finding},
         explanation::Cause,
-        finding::Finding,
         observation::Observation,
+        server::connection_failure::ConnectionFailure,
         survey::Survey,
     },
     ports::{Clock, PortError},

@@ -7,7 +7,10 @@ use std::{
 
 use sha2::{Digest as _, Sha256};
 
-use crate::model::{check::CheckId, finding::Finding, record::SnapshotRecord};
+use crate::model::{
+    check::{CheckId, finding::Finding},
+    run::record::SnapshotRecord,
+};
 
 fn sha256(file: &str) -> io::Result<String> {
     let (mut file, mut digest, mut piece) = (File::open(file)?, Sha256::new(), vec![0; 64 << 10]);
@@ -53,7 +56,7 @@ pub(super) fn check(saved: &SnapshotRecord, is_waived: bool) -> Option<Finding> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{model::finding::Verdict, sim::repair::Scratch};
+    use crate::{model::check::finding::Verdict, sim::repair::Scratch};
 
     #[test]
     fn only_the_saved_bytes_count_as_the_snapshot() {

@@ -5,14 +5,16 @@ use crate::{
     commands::connect::session::Session,
     decide::facts::{cluster_ids, server_log},
     model::{
-        audit_device::AuditDevice,
-        backends::Backends,
-        dead_servers::Cleanup,
+        config::audit_device::AuditDevice,
         fact::Fact,
+        kube::workload::Pod,
         observation::Observation,
-        reviewer_token::{Authority, ReviewerToken},
+        server::{
+            backends::Backends,
+            dead_servers::Cleanup,
+            reviewer_token::{Authority, ReviewerToken},
+        },
         survey::Survey,
-        workload::Pod,
     },
     ports::{BaoNodes as _, Clock, PortError, Probes as _, Workloads as _, within},
 };

@@ -61,7 +61,7 @@ mod tests {
             },
             safety::irreversible,
         },
-        model::{evidence::Evidence, record::SnapshotRecord},
+        model::{evidence::Evidence, run::record::SnapshotRecord},
     };
 
     #[test]

@@ -11,12 +11,12 @@ use crate::{
     decide::{preflight::restart_offer, run_choice::unattended::Commit},
     error::Error,
     model::{
-        check::CheckId,
-        command::Command,
-        evidence_line::before_container_log,
-        finding::{Finding, Verdict},
+        advice::{command::Command, evidence_line::before_container_log, next_step::NextStep},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+        },
         names::ClusterRef,
-        next_step::NextStep,
         observation::Observation,
     },
     ports::{Clock, within},

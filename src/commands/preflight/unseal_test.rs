@@ -2,7 +2,11 @@
 
 use crate::{
     commands::connect::session::Session,
-    model::{check::CheckId, finding::Finding, observation::Observation, sanitize::sanitized},
+    model::{
+        check::{CheckId, finding::Finding},
+        observation::Observation,
+        text::sanitize::sanitized,
+    },
     ports::Clock,
 };
 

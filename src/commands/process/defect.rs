@@ -8,7 +8,7 @@ use std::{
 
 use crate::{
     error::Error,
-    model::{command::Command, exit_code::ExitCode},
+    model::{advice::command::Command, exit_code::ExitCode},
 };
 
 /// The location and message of the last panic.

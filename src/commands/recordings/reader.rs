@@ -10,7 +10,7 @@ use crate::{
     error::Error,
     event::{Event, SCHEMA},
     input::{self, Limit},
-    model::{exit_code::ExitCode, sanitize::sanitized},
+    model::{exit_code::ExitCode, text::sanitize::sanitized},
     ui::document::{API_VERSION, Document, UpgradeResult},
 };
 

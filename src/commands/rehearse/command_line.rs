@@ -2,7 +2,7 @@
 
 use crate::{
     decide::facts::versions::{is_one_way, may_be_one_way},
-    model::{command::Command, version_data::VersionData, waiver::Waiver},
+    model::{advice::command::Command, check::waiver::Waiver, version_data::VersionData},
     sim::{
         duration_text,
         scenario::{OperatorState, Scenario},

@@ -8,11 +8,13 @@ use jiff::Timestamp;
 use crate::{
     event::{Event, EventKind},
     model::{
-        check::CheckId,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+        },
         exit_code::ExitCode,
-        finding::{Finding, Verdict},
-        halt::HaltReason,
         names::PodName,
+        run::halt::HaltReason,
     },
     sim::{injected_faults::InjectedFault, world::Shared},
     ui::{Renderer, document::Document},
@@ -29,7 +31,7 @@ pub(super) struct OutputState {
     pub(super) halt: Option<HaltReason>,
     /// The plan that a process showed last.
     #[cfg(test)]
-    pub(super) plan: Option<crate::model::plan::Plan>,
+    pub(super) plan: Option<crate::model::run::plan::Plan>,
     /// The warnings of all processes, with their times.
     #[cfg(test)]
     pub(super) warnings: Vec<(Timestamp, String)>,

@@ -23,7 +23,7 @@ use crate::{
     commands::shown,
     engine::{Stop, StopReason},
     error::Error,
-    model::{command::Command, exit_code::ExitCode, halt::HaltReason},
+    model::{advice::command::Command, exit_code::ExitCode, run::halt::HaltReason},
     sim::{executor::Pace, scenario::Scenario},
     ui::{
         Screen,

@@ -14,7 +14,7 @@ use serde_json::Value;
 use crate::{
     engine::Stop,
     error::Error,
-    model::{command::Command, exit_code::ExitCode},
+    model::{advice::command::Command, exit_code::ExitCode},
     ports::Clock as _,
     sim::{
         clock::VirtualClock,

@@ -27,7 +27,7 @@ use crate::{
     error::Error,
     k8s::{self, Access, Kube, RequestCounts},
     model::{
-        exit_code::ExitCode, intent::StepDownVia, names::ClusterRef, version_data::VersionData,
+        exit_code::ExitCode, names::ClusterRef, run::intent::StepDownVia, version_data::VersionData,
     },
     sim::{
         api, clock::VirtualClock, kubernetes::ReportContext, nodes::WorldTransport,

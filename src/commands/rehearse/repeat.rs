@@ -6,7 +6,7 @@ use clap::{ValueEnum as _, builder::PossibleValue};
 
 use crate::{
     cli::rehearse::{Chance, RehearseArgs},
-    model::command::Command,
+    model::advice::command::Command,
     sim::{duration_text, scenario::Scenario},
 };
 

@@ -19,7 +19,10 @@ use crate::{
     commands::{output::suggestions::Suggestions, shown},
     engine::Stop,
     error::Error,
-    model::{command::Command, exit_code::ExitCode, next_step::NextStep},
+    model::{
+        advice::{command::Command, next_step::NextStep},
+        exit_code::ExitCode,
+    },
     sim::{executor::Pace, scenario::Scenario},
     ui::{
         Screen,

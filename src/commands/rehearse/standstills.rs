@@ -9,7 +9,7 @@ use crate::{
     cli::rehearse::RehearseArgs,
     decide::facts::limits::START_TIMEOUT,
     error::Error,
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{exit_code::ExitCode, run::halt::HaltReason},
     sim::{
         fault::Fault,
         fault_target::FaultTarget,

@@ -1,7 +1,7 @@
 //! Compares a rehearsal's outcome with what its scenario expects.
 
 use crate::{
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{exit_code::ExitCode, run::halt::HaltReason},
     sim::scenario::Scenario,
 };
 

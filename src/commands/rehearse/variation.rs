@@ -5,7 +5,7 @@ use std::{io, time::Duration};
 use super::{command_line::Purpose, process::USER};
 use crate::{
     engine::Verifier,
-    model::verification::VerifyContext,
+    model::run::verification::VerifyContext,
     ports::{Execution, VerifyCommand},
     sim::{
         rng::SimRng,

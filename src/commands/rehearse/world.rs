@@ -11,9 +11,9 @@ use crate::{
     model::{
         exit_code::ExitCode,
         image::repository,
-        intent::StepDownVia,
         names::Pool,
         platform::{ApiGroup, OperatorGeneration},
+        run::intent::StepDownVia,
     },
     ports::Freshness,
     sim::{

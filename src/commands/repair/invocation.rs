@@ -33,10 +33,9 @@ use crate::{
     error::Error,
     k8s::Kube,
     model::{
-        command::Command,
+        advice::{command::Command, next_step::NextStep},
+        check::finding::{Finding, Verdict},
         exit_code::ExitCode,
-        finding::{Finding, Verdict},
-        next_step::NextStep,
         repair::{Event, Goal, Repair, Report, Request, Step, StepRow},
         trial::{Assignment, Reason},
     },

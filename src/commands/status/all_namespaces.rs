@@ -15,7 +15,7 @@ use crate::{
     },
     error::Error,
     k8s::{self, ClusterFilter},
-    model::{command::Command, exit_code::ExitCode, version_data::VersionData},
+    model::{advice::command::Command, exit_code::ExitCode, version_data::VersionData},
     ui::{
         Screen,
         document::{ClusterList, ClusterSummary, ContextError, Document, VersionDataUse},

@@ -5,11 +5,11 @@ use crate::{
     commands::connect::session::Session,
     decide::assessment::runner_problem,
     model::{
+        advice::next_step::NextStep,
         assessment::Problem,
         exit_code::ExitCode,
-        last_result::StoredResult,
-        next_step::NextStep,
-        runner::{Runner, Timer},
+        kube::runner::{Runner, Timer},
+        run::last_result::StoredResult,
     },
     ports::{Clock, of_requests, within, within_or},
 };

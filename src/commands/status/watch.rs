@@ -129,7 +129,7 @@ fn ended(status: &UpgradeStatus, idle: bool, is_at_risk: bool) -> Option<ExitCod
 
 #[cfg(test)]
 mod tests {
-    use crate::model::{names::ClusterRef, pause::PauseRequest};
+    use crate::model::{names::ClusterRef, run::pause::PauseRequest};
 
     use super::*;
 

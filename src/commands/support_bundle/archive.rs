@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::{
     k8s::Redactor,
-    model::{evidence_line::EvidenceLine, exit_code::ExitCode},
+    model::{advice::evidence_line::EvidenceLine, exit_code::ExitCode},
     ui::{
         document::{Document, MissingPart, SupportBundle},
         outcome,

@@ -10,16 +10,17 @@ use crate::{
     },
     engine::{End, Outcome, StopReason},
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::Problem,
-        blue_green_run::Until,
+        blue_green::blue_green_run::Until,
         cluster::Cluster,
-        command::Command,
-        halt::{Halt, HaltReason},
         names::ClusterRef,
-        next_step::NextStep,
         observation::Observation,
-        record::RunRecord,
-        upgrade_line::UpgradeLine,
+        run::{
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+            upgrade_line::UpgradeLine,
+        },
     },
     ui::document::UpgradeResult,
 };

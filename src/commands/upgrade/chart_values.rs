@@ -1,6 +1,6 @@
 //! Translates advice for a user of the chart in `examples/chart`, who passes no flags.
 
-use crate::model::next_step::NextStep;
+use crate::model::advice::next_step::NextStep;
 
 /// The flags, and the values that stand for them.
 const VALUES: [(&str, &str); 13] = [

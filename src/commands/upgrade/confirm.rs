@@ -7,8 +7,10 @@ use crate::{
     engine::StopReason,
     error::Error,
     model::{
-        finding::Finding, names::PodName, observation::Observation, record::RunRecord,
-        waiver::Waiver,
+        check::{finding::Finding, waiver::Waiver},
+        names::PodName,
+        observation::Observation,
+        run::record::RunRecord,
     },
     ports::Clock,
     ui::{

@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::{
     commands::{connect::session::KubeSession, preflight::reading::Reading},
     decide::{assessment::assess, facts::cure},
-    model::{assessment::ProblemId, pending_change::PendingChange},
+    model::{assessment::ProblemId, config::pending_change::PendingChange},
     ports::{Clock, within},
 };
 

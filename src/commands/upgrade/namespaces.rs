@@ -11,7 +11,7 @@ use crate::{
     },
     engine,
     error::Error,
-    model::{backends::NamespaceSeal, exit_code::ExitCode, observation::Observation},
+    model::{exit_code::ExitCode, observation::Observation, server::backends::NamespaceSeal},
     ports::{Clock, Freshness},
 };
 

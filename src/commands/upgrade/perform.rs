@@ -24,9 +24,13 @@ use crate::{
     error::Error,
     event::EventKind,
     model::{
-        backends::NamespaceSeal, cluster::Cluster, exit_code::ExitCode, halt::HaltReason,
-        names::PodName, observation::Observation, pause::PauseRequest, record::RunRecord,
-        workload::Pod,
+        cluster::Cluster,
+        exit_code::ExitCode,
+        kube::workload::Pod,
+        names::PodName,
+        observation::Observation,
+        run::{halt::HaltReason, pause::PauseRequest, record::RunRecord},
+        server::backends::NamespaceSeal,
     },
     ports::{Clock, WriteMode, within},
 };

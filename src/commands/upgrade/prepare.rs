@@ -36,8 +36,12 @@ use crate::{
     },
     error::Error,
     model::{
-        command::Command, evidence::Evidence, exit_code::ExitCode, finding, next_step::NextStep,
-        observation::Observation, upgrade_line::UpgradeLine,
+        advice::{command::Command, next_step::NextStep},
+        check::finding,
+        evidence::Evidence,
+        exit_code::ExitCode,
+        observation::Observation,
+        run::upgrade_line::UpgradeLine,
     },
     ports::Clock,
 };

@@ -21,8 +21,10 @@ use crate::{
     },
     error::Error,
     model::{
-        finding::Finding, missing_flag::MissingFlag, next_step::NextStep, observation::Observation,
-        one_way_limit::OneWayLimit, plan::Plan, record::RunRecord,
+        advice::next_step::NextStep,
+        check::{finding::Finding, missing_flag::MissingFlag, one_way_limit::OneWayLimit},
+        observation::Observation,
+        run::{plan::Plan, record::RunRecord},
     },
     ports::Clock,
     ui::prompt,

@@ -29,8 +29,13 @@ use crate::{
     error::Error,
     k8s::Comparing,
     model::{
-        evidence::Evidence, exit_code::ExitCode, finding::Finding, intent::DriverChange,
-        next_step::NextStep, observation::Observation, record::RunRecord, trial::Proof,
+        advice::next_step::NextStep,
+        check::finding::Finding,
+        evidence::Evidence,
+        exit_code::ExitCode,
+        observation::Observation,
+        run::{intent::DriverChange, record::RunRecord},
+        trial::Proof,
     },
     ports::Clock,
 };

@@ -8,7 +8,7 @@ use crate::{
     cli::verify::VerifyArgs,
     engine::Verifier,
     error::Error,
-    model::{exit_code::ExitCode, names::ClusterRef, record::RunRecord},
+    model::{exit_code::ExitCode, names::ClusterRef, run::record::RunRecord},
 };
 
 /// Returns the verifier for this process's `--verify` command, if any. The command is never read

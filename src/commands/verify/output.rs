@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::model::{
+use crate::model::text::{
     redact::redacted_as,
     sanitize::{sanitized, without_escapes},
 };

@@ -18,7 +18,7 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process_group, wa
 use super::output::Tail;
 use crate::{
     cli::verify::Script,
-    model::{names::ClusterRef, verification::VerifyContext},
+    model::{names::ClusterRef, run::verification::VerifyContext},
     ports::{Execution, VerifyCommand},
 };
 
@@ -149,7 +149,7 @@ mod tests {
     use std::{fs, io::BufRead};
 
     use super::*;
-    use crate::model::{names::PodName, verification::VerifyPhase, version::Version};
+    use crate::model::{names::PodName, run::verification::VerifyPhase, version::Version};
 
     fn start(script: &str, pod: &str) -> Box<dyn Execution> {
         let cluster = ClusterRef {

@@ -4,11 +4,10 @@ use super::{clusters::joined, servers::Context};
 use crate::{
     decide::facts::{leadership, members},
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        command::Command,
         names::PodName,
-        next_step::NextStep,
-        raft::{Membership, quorum},
+        server::raft::{Membership, quorum},
     },
 };
 

@@ -4,13 +4,11 @@ use super::{clusters::joined, servers::Context};
 use crate::{
     decide::facts::image_version,
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        command::Command,
-        connection_failure::ConnectionFailure,
+        kube::workload::Workload,
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
-        workload::Workload,
+        server::{connection_failure::ConnectionFailure, node::NodeView},
     },
 };
 

@@ -4,16 +4,15 @@ use super::{pending_change, servers::Context};
 use crate::{
     decide::safety::pod_deletion,
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Role, Server},
         cluster_health::ClusterHealth,
-        command::Command,
         evidence::Evidence,
         inventory::{self, Binding, Inventory},
         names::{ClusterRef, PodName},
-        next_step::NextStep,
-        node::NodeView,
         observation::Observation,
         repair::{Claim, Repair},
+        server::node::NodeView,
     },
 };
 

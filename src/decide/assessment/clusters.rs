@@ -5,16 +5,14 @@ use std::collections::BTreeMap;
 use crate::{
     decide::facts::cluster_ids,
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Role},
-        command::Command,
         evidence::Evidence,
         fact::Fact,
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
         observation::Observation,
-        raft::quorum,
         repair::Goal,
+        server::{node::NodeView, raft::quorum},
     },
 };
 

@@ -7,16 +7,19 @@ use crate::{
         cure, data_version, image_version, pod_failure, server_log, storage_advice, storage_type,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId},
-        chart_hold::ALL_PODS,
-        command::Command,
+        config::{
+            pending_change::{Doubt, Pending, PendingChange},
+            server_config::{SHAMIR, Server},
+            setting::SealSecret,
+        },
+        kube::{
+            chart_hold::ALL_PODS,
+            workload::{Pod, Workload},
+        },
         log_cause::LogCause,
         names::PodName,
-        next_step::NextStep,
-        pending_change::{Doubt, Pending, PendingChange},
-        server_config::{SHAMIR, Server},
-        setting::SealSecret,
-        workload::{Pod, Workload},
     },
 };
 

@@ -6,9 +6,9 @@ use super::{pending_change, servers::Context};
 use crate::{
     decide::facts::maintenance::{self, GUIDE},
     model::{
+        advice::next_step::NextStep,
         assessment::{Assessment, Role, Server, Severity},
         fact::Fact,
-        next_step::NextStep,
     },
 };
 

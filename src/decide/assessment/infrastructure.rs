@@ -9,10 +9,10 @@ use crate::{
         pod_failure::{self, Class},
     },
     model::{
+        advice::next_step::NextStep,
         assessment::{Problem, ProblemId},
+        kube::workload::{Disruption, Pod},
         names::PodName,
-        next_step::NextStep,
-        workload::{Disruption, Pod},
     },
 };
 

@@ -43,17 +43,14 @@ use super::{
     safety::{cluster_health::cluster_health, quorum},
 };
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     assessment::{Assessment, Problem, ProblemId, Role, Server},
-    backends::NamespaceSeal,
     cluster_health::ClusterHealth,
-    command::Command,
     evidence::Evidence,
+    kube::workload::Workload,
     names::PodName,
-    next_step::NextStep,
-    node::NodeView,
     observation::Observation,
-    raft::Membership,
-    workload::Workload,
+    server::{backends::NamespaceSeal, node::NodeView, raft::Membership},
 };
 
 pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment {

@@ -6,11 +6,10 @@ use super::{servers::Context, unconfirmed};
 use crate::{
     decide::facts::{absent_servers, held_back, members, server_log, unreached},
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Server},
-        command::Command,
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
+        server::node::NodeView,
     },
 };
 

@@ -1,13 +1,13 @@
 //! Warns before advice that creates a pod, if that pod would get a change that nothing has checked.
 
 use crate::model::{
+    advice::next_step::NextStep,
+    config::pending_change::{Doubt, Pending, PendingChange, TemplateDifference},
     evidence::Evidence,
     image,
+    kube::workload::{Pod, Workload},
     names::PodName,
-    next_step::NextStep,
     observation::Observation,
-    pending_change::{Doubt, Pending, PendingChange, TemplateDifference},
-    workload::{Pod, Workload},
 };
 
 /// The warning for a template whose image differs from that of a pod. If the new pods elect a leader,

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{clusters::joined, servers::Context};
 use crate::model::{
     assessment::{NodeShortage, ProblemId, Role, Server},
-    kube_node::KubeNode,
+    kube::kube_node::KubeNode,
     names::PodName,
-    raft::quorum,
+    server::raft::quorum,
 };
 
 /// The known nodes that may accept a server. A taint counts as tolerated if a server's node has it.

@@ -4,14 +4,13 @@ use super::pending_change;
 use crate::{
     decide::facts::{absent_servers, members, out_of_service},
     model::{
+        advice::next_step::NextStep,
         assessment::{Assessment, Problem, ProblemId, Role, Server},
         inventory::Inventory,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
-        node::NodeView,
         observation::Observation,
-        raft::Membership,
         repair::Goal,
+        server::{node::NodeView, raft::Membership},
     },
 };
 

@@ -9,13 +9,13 @@ use crate::{
         server_log::{self, Logged},
     },
     model::{
+        advice::next_step::NextStep,
         assessment::{Assessment, Problem, ProblemId},
         evidence::TestRead,
         explanation::Cause,
+        kube::workload::{ContainerState, Pod},
         log_cause::LogCause,
         names::PodName,
-        next_step::NextStep,
-        workload::{ContainerState, Pod},
     },
 };
 

@@ -8,15 +8,16 @@ use super::{clusters::joined, pending_change, servers::Context};
 use crate::{
     decide::facts::pod_failure,
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId, Severity},
         cluster_health::ClusterHealth,
-        command::Command,
         fact::Fact,
+        kube::{
+            warning::Warning,
+            workload::{LastExit, Pod},
+        },
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
-        warning::Warning,
-        workload::{LastExit, Pod},
+        server::node::NodeView,
     },
 };
 

@@ -3,15 +3,16 @@
 use crate::{
     decide::facts::pod_failure,
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        chart_hold::{ALL_PODS, ChartHold, switch_to_on_delete},
         cluster::Cluster,
-        command::Command,
         fact::Fact,
+        kube::{
+            chart_hold::{ALL_PODS, ChartHold, switch_to_on_delete},
+            workload::Workload,
+        },
         names::ClusterRef,
-        next_step::NextStep,
         observation::Observation,
-        workload::Workload,
     },
 };
 

@@ -9,12 +9,14 @@ use super::{clusters::joined, servers::Context};
 use crate::{
     decide::facts::{leadership, maintenance, members},
     model::{
+        advice::next_step::NextStep,
         assessment::{Assessment, Problem, ProblemId},
+        kube::{
+            service::{ACTIVE_LABEL, Service},
+            workload::{ContainerState, Pod},
+        },
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
-        service::{ACTIVE_LABEL, Service},
-        workload::{ContainerState, Pod},
+        server::node::NodeView,
     },
 };
 

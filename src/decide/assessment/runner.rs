@@ -4,13 +4,14 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::decide::facts::out_of_service;
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     assessment::{Problem, ProblemId},
-    command::Command,
-    last_result::LastResult,
+    kube::{
+        runner::{Exit, Job, JobEnd, JobKind, PodState, Runner, Timer},
+        warning::Warning,
+    },
     names::ClusterRef,
-    next_step::NextStep,
-    runner::{Exit, Job, JobEnd, JobKind, PodState, Runner, Timer},
-    warning::Warning,
+    run::last_result::LastResult,
 };
 
 /// A pod waits this long for its claim, and a Job for the end of its pod, without a fault.
@@ -214,7 +215,7 @@ fn failed_silently(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{exit_code::ExitCode, runner::JobPod};
+    use crate::model::{exit_code::ExitCode, kube::runner::JobPod};
 
     fn at(second: i64) -> Timestamp {
         Timestamp::from_second(second).expect("a time")

@@ -10,17 +10,14 @@ use crate::{
         unseal,
     },
     model::{
+        advice::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId},
-        command::Command,
+        config::{pending_change::Doubt, server_config::SHAMIR},
         evidence::Evidence,
-        evidence_line::EvidenceLine,
         fact::Fact,
         names::PodName,
-        next_step::NextStep,
-        node::{Health, NodeView},
         observation::Observation,
-        pending_change::Doubt,
-        server_config::SHAMIR,
+        server::node::{Health, NodeView},
     },
 };
 

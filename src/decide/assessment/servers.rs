@@ -16,20 +16,20 @@ use crate::{
         safety::seal::stall_message,
     },
     model::{
+        advice::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        command::Command,
-        connection_failure::ConnectionFailure,
         evidence::{Evidence, TestRead},
-        evidence_line::EvidenceLine,
         fact::Fact,
-        halt_cause::HaltCause,
+        kube::workload::{ContainerState, Pod},
         log_cause::LogCause,
         names::{PodName, Pool},
-        next_step::NextStep,
-        node::{Health, NodeView},
         observation::Observation,
         repair::Goal,
-        workload::{ContainerState, Pod},
+        run::halt_cause::HaltCause,
+        server::{
+            connection_failure::ConnectionFailure,
+            node::{Health, NodeView},
+        },
     },
 };
 

@@ -3,14 +3,13 @@
 use crate::{
     decide::facts::{absent_servers, leadership, storage_advice, storage_type},
     model::{
+        advice::next_step::NextStep,
         assessment::{Assessment, Problem, ProblemId},
+        config::{server_config::Server, store::StoreKind},
         inventory::Inventory,
         log_cause::LogCause,
         names::PodName,
-        next_step::NextStep,
         observation::Observation,
-        server_config::Server,
-        store::StoreKind,
     },
 };
 

@@ -6,14 +6,13 @@ use crate::{
         storage_type, versions::is_one_way,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        chart_hold::ALL_PODS,
-        command::Command,
+        config::server_config::Server,
         evidence::Evidence,
         fact::Fact,
-        next_step::NextStep,
+        kube::chart_hold::ALL_PODS,
         observation::Observation,
-        server_config::Server,
     },
 };
 

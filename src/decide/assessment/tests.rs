@@ -16,19 +16,19 @@ use crate::{
         fleet,
     },
     model::{
+        advice::{evidence_line, next_step},
         chart::Chart,
-        connection_failure::ConnectionFailure,
         evidence::TestRead,
-        evidence_line,
         exit_code::ExitCode,
         fact::Fact,
-        halt::HaltReason,
-        intent::Order,
-        next_step,
-        node::{Health, LeaderAnswer, UnsealKeys},
-        raft::Peer,
+        kube::workload::ContainerState,
+        run::{halt::HaltReason, intent::Order},
+        server::{
+            connection_failure::ConnectionFailure,
+            node::{Health, LeaderAnswer, UnsealKeys},
+            raft::Peer,
+        },
         version::Version,
-        workload::ContainerState,
     },
 };
 
@@ -689,10 +689,11 @@ fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
     for (partition, present, absent) in
         [(0, &[][..], &["OnDelete"][..]), (1000, &["OnDelete"], &[])]
     {
-        case.world.voters_mut().strategy = crate::model::workload::UpdateStrategy::RollingUpdate {
-            partition,
-            max_unavailable_above_one: false,
-        };
+        case.world.voters_mut().strategy =
+            crate::model::kube::workload::UpdateStrategy::RollingUpdate {
+                partition,
+                max_unavailable_above_one: false,
+            };
         case.expect(&ids, present, absent);
     }
 }

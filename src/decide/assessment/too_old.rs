@@ -9,16 +9,17 @@ use crate::{
         versions::is_one_way,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{NewerLeader, Problem, ProblemId},
-        chart_hold::switch_to_on_delete,
         cluster::Cluster,
-        command::Command,
         image::{repository, tag},
+        kube::{
+            chart_hold::switch_to_on_delete,
+            workload::{Pod, Workload},
+        },
         log_cause::LogCause,
         names::PodName,
-        next_step::NextStep,
         version::Version,
-        workload::{Pod, Workload},
     },
 };
 

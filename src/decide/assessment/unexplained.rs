@@ -5,7 +5,10 @@ use jiff::SignedDuration;
 use super::servers::Context;
 use crate::{
     decide::facts::{pod_failure, pod_state, server_log},
-    model::{evidence_line::EvidenceLine, names::PodName, node::NodeView, warning::Warning},
+    model::{
+        advice::evidence_line::EvidenceLine, kube::warning::Warning, names::PodName,
+        server::node::NodeView,
+    },
 };
 
 /// How many Kubernetes warnings to show.

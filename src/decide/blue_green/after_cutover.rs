@@ -14,12 +14,16 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, ColourPart, MemberChange},
-        blocker::Blocker,
-        blue_green::{BlueGreenPhase, BlueGreenStatus},
+        blue_green::{
+            green,
+            status::{BlueGreenPhase, BlueGreenStatus},
+        },
         cluster::Cluster,
-        green,
-        workload::Workload,
+        kube::workload::Workload,
+        run::{
+            action::{Action, ColourPart, MemberChange},
+            blocker::Blocker,
+        },
     },
 };
 

@@ -5,7 +5,11 @@ use std::time::Duration;
 use super::{hook, sides::Sides};
 use crate::{
     decide::{Decision, facts::leadership, safety::gates, world::World},
-    model::{blocker::Blocker, blue_green::BlueGreenPhase, blue_green_run::Until, names::Pool},
+    model::{
+        blue_green::{blue_green_run::Until, status::BlueGreenPhase},
+        names::Pool,
+        run::blocker::Blocker,
+    },
 };
 
 /// Returns the blockers for the incoming servers (green, or blue in a rollback). Each server must

@@ -8,7 +8,10 @@ use super::sides::Sides;
 use crate::{
     decide::{Decision, facts::pod_failure, safety::gates, steps::next_pod, world::World},
     model::{
-        action::Action, blocker::Blocker, blue_green::BlueGreenStatus, names::Pool, workload::Pod,
+        blue_green::status::BlueGreenStatus,
+        kube::workload::Pod,
+        names::Pool,
+        run::{action::Action, blocker::Blocker},
     },
 };
 

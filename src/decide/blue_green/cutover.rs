@@ -15,11 +15,13 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, MemberChange},
-        blocker::Blocker,
-        blue_green_run::BlueGreenRun,
+        blue_green::blue_green_run::BlueGreenRun,
         names::PodName,
-        record::RunRecord,
+        run::{
+            action::{Action, MemberChange},
+            blocker::Blocker,
+            record::RunRecord,
+        },
     },
 };
 

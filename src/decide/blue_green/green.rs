@@ -2,11 +2,13 @@
 //! initialize a new cluster.
 
 use crate::model::{
-    action::{Action, ColourPart},
-    blocker::Blocker,
     cluster::Cluster,
-    halt::{Halt, HaltReason},
-    volume::Volume,
+    kube::volume::Volume,
+    run::{
+        action::{Action, ColourPart},
+        blocker::Blocker,
+        halt::{Halt, HaltReason},
+    },
 };
 
 use super::sides::Sides;

@@ -6,13 +6,17 @@ use super::sides::Sides;
 use crate::{
     decide::{Decision, safety::gates, world::World},
     model::{
-        action::Action,
-        blocker::Blocker,
-        blue_green_run::BlueGreenRun,
+        blue_green::{
+            blue_green_run::BlueGreenRun,
+            hook::{HookJob, HookState},
+        },
         fact::Fact,
-        halt::{Halt, HaltReason},
-        hook::{HookJob, HookState},
-        record::RunRecord,
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
 };
 

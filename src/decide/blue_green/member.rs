@@ -17,12 +17,16 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, MemberChange},
-        blocker::Blocker,
-        halt::{Halt, HaltReason},
         names::PodName,
-        node::NodeView,
-        raft::{failure_tolerance, may_lose_voter},
+        run::{
+            action::{Action, MemberChange},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
+        server::{
+            node::NodeView,
+            raft::{failure_tolerance, may_lose_voter},
+        },
     },
 };
 

@@ -33,10 +33,12 @@ use super::{
     world::World,
 };
 use crate::model::{
-    action::Action,
-    blue_green_run::{BlueGreenRun, Until},
+    blue_green::blue_green_run::{BlueGreenRun, Until},
     cluster::Cluster,
-    halt::{Halt, HaltReason},
+    run::{
+        action::Action,
+        halt::{Halt, HaltReason},
+    },
 };
 
 pub(super) use self::retention::{disown_commands, must_retain};

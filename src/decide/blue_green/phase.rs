@@ -2,9 +2,9 @@
 //! continue from any phase (`docs/facts/operator.md` P32).
 
 use crate::model::{
-    action::Action,
-    blue_green::{BlueGreenPhase, BlueGreenStatus},
-    workload::Workload,
+    blue_green::status::{BlueGreenPhase, BlueGreenStatus},
+    kube::workload::Workload,
+    run::action::Action,
 };
 
 use super::{before_promotion, sides::Sides};

@@ -9,7 +9,11 @@ use crate::{
         safety::gates,
         world::World,
     },
-    model::{action::Action, blocker::Blocker, cluster::Cluster, names::PodName},
+    model::{
+        cluster::Cluster,
+        names::PodName,
+        run::{action::Action, blocker::Blocker},
+    },
 };
 
 /// Keeps the Service on the leader's side.

@@ -11,9 +11,12 @@ use super::sides::Sides;
 use crate::{
     decide::Decision,
     model::{
-        action::Action, blocker::Blocker, blue_green_run::BlueGreenRun, command::Command,
-        names::ClusterRef, next_step::NextStep, observation::Observation, record::RunRecord,
-        volume::Volume, workload::Workload,
+        advice::{command::Command, next_step::NextStep},
+        blue_green::blue_green_run::BlueGreenRun,
+        kube::{volume::Volume, workload::Workload},
+        names::ClusterRef,
+        observation::Observation,
+        run::{action::Action, blocker::Blocker, record::RunRecord},
     },
 };
 

@@ -4,18 +4,22 @@
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
-        blocker::Blocker,
-        blue_green::{BlueGreenStatus, PromotionHook},
-        blue_green_run::BlueGreenRun,
+        blue_green::{
+            blue_green_run::BlueGreenRun,
+            colour_parts::ColourParts,
+            config_file::ConfigFile,
+            revision::Revision,
+            status::{BlueGreenStatus, PromotionHook},
+        },
         cluster::Cluster,
-        colour_parts::ColourParts,
-        config_file::ConfigFile,
         fact::Fact,
+        kube::{
+            volume::Volume,
+            workload::{Pod, Workload},
+        },
         names::PodName,
-        raft::{Membership, Peer},
-        revision::Revision,
-        volume::Volume,
-        workload::{Pod, Workload},
+        run::blocker::Blocker,
+        server::raft::{Membership, Peer},
     },
 };
 

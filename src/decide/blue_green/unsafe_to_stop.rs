@@ -2,7 +2,7 @@
 
 use crate::{
     decide::facts::leadership,
-    model::{observation::Observation, record::RunRecord, revision::Revision},
+    model::{blue_green::revision::Revision, observation::Observation, run::record::RunRecord},
 };
 
 /// Whether a cutover to the incoming side (green, or blue in a rollback) is partly done. That is

@@ -6,8 +6,12 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        chart::TemplateOwner, cluster::Cluster, command::Command, names::ClusterRef,
-        next_step::NextStep, observation::Observation, record::RunRecord, run_kind::TargetSource,
+        advice::{command::Command, next_step::NextStep},
+        chart::TemplateOwner,
+        cluster::Cluster,
+        names::ClusterRef,
+        observation::Observation,
+        run::{record::RunRecord, run_kind::TargetSource},
         version::Version,
     },
 };
@@ -202,7 +206,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::{Example, image},
-        model::{intent::Order, workload::ContainerState},
+        model::{kube::workload::ContainerState, run::intent::Order},
     };
 
     #[test]

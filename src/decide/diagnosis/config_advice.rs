@@ -3,11 +3,12 @@
 use crate::{
     decide::safety::services,
     model::{
-        command::Command,
-        halt::{Halt, HaltReason},
+        advice::{command::Command, next_step::NextStep},
         names::ClusterRef,
-        next_step::NextStep,
-        record::RunRecord,
+        run::{
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
 };
 

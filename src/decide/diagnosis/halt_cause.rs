@@ -6,13 +6,13 @@ use crate::{
         facts::{pod_failure, server_log},
     },
     model::{
+        advice::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Severity},
-        command::Command,
-        evidence_line::EvidenceLine,
-        halt::{Halt, HaltReason},
-        halt_cause::HaltCause,
         log_cause::LogCause,
-        next_step::NextStep,
+        run::{
+            halt::{Halt, HaltReason},
+            halt_cause::HaltCause,
+        },
     },
 };
 

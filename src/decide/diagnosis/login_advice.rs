@@ -1,9 +1,8 @@
 //! The next steps after a failed login.
 
 use crate::model::{
-    command::Command,
-    login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
-    next_step::NextStep,
+    advice::{command::Command, next_step::NextStep},
+    server::login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
 };
 
 /// The steps that fix the cause. If a login failed, the last step suggests passing a token instead.

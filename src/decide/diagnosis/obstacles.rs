@@ -11,8 +11,11 @@ use crate::{
         safety::quorum,
     },
     model::{
-        command::Command, names::PodName, next_step::NextStep, node::NodeView,
-        observation::Observation, record::RunRecord, run_kind::TargetSource,
+        advice::{command::Command, next_step::NextStep},
+        names::PodName,
+        observation::Observation,
+        run::{record::RunRecord, run_kind::TargetSource},
+        server::node::NodeView,
     },
 };
 
@@ -79,7 +82,7 @@ fn without_vote(observed: &Observation) -> impl Iterator<Item = PodName> {
 mod tests {
     use crate::{
         decide::example::Example,
-        model::{fact::Fact, workload::ContainerState},
+        model::{fact::Fact, kube::workload::ContainerState},
     };
 
     use super::*;
@@ -89,7 +92,7 @@ mod tests {
         let mut world = Example::three("2.6.2");
         let run = world.run.clone();
         assert_eq!(
-            crate::model::next_step::lines(&obstacles(None, &run, &world.observed)),
+            crate::model::advice::next_step::lines(&obstacles(None, &run, &world.observed)),
             [""; 0]
         );
         if let Fact::Known(membership) = &mut world.observed.membership {
@@ -102,13 +105,14 @@ mod tests {
             reason: "ErrImagePull".into(),
             message: None,
         };
-        let lines = crate::model::next_step::lines(&obstacles(None, &run, &world.observed));
+        let lines = crate::model::advice::next_step::lines(&obstacles(None, &run, &world.observed));
         assert_eq!(lines.len(), 2, "{lines:?}");
         assert!(lines[0].ends_with("server_id=a3f1"), "{lines:?}");
         assert!(lines[1].contains("prod-2 (not Ready"), "{lines:?}");
         let about = PodName::of("prod", 2);
         assert_eq!(
-            crate::model::next_step::lines(&obstacles(Some(&about), &run, &world.observed)).len(),
+            crate::model::advice::next_step::lines(&obstacles(Some(&about), &run, &world.observed))
+                .len(),
             1
         );
     }

@@ -5,11 +5,10 @@ use std::fmt::Display;
 use crate::{
     decide::facts::versions::is_one_way,
     model::{
-        command::Command,
+        advice::{command::Command, next_step::NextStep},
         names::ClusterRef,
-        next_step::NextStep,
         observation::Observation,
-        record::{RunRecord, SnapshotRecord},
+        run::record::{RunRecord, SnapshotRecord},
     },
 };
 
@@ -160,7 +159,7 @@ pub(crate) fn next_steps(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::next_step;
+    use crate::model::advice::next_step;
 
     fn steps_text(snapshot: Option<&SnapshotRecord>) -> String {
         let cluster = ClusterRef {

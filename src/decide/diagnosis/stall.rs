@@ -9,12 +9,11 @@ use crate::{
         world::World,
     },
     model::{
+        advice::{evidence_line::EvidenceLine, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Severity},
-        blocker::Blocker,
-        evidence_line::EvidenceLine,
         names::PodName,
-        next_step::NextStep,
         observation::Observation,
+        run::blocker::Blocker,
     },
 };
 

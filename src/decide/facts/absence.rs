@@ -1,6 +1,8 @@
 //! Short phrases that explain why a pod's server is unavailable.
 
-use crate::model::{names::PodName, node::Health, observation::Observation, workload::Pod};
+use crate::model::{
+    kube::workload::Pod, names::PodName, observation::Observation, server::node::Health,
+};
 
 use super::pod_state;
 

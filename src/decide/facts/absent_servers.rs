@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use crate::model::{
-    command::Command,
+    advice::{command::Command, next_step::NextStep},
     inventory::Inventory,
+    kube::workload::Workload,
     names::PodName,
-    next_step::NextStep,
     observation::Observation,
-    raft::{Membership, Peer},
-    workload::Workload,
+    server::raft::{Membership, Peer},
 };
 
 /// The pods beyond the replica count whose claims still have a volume.

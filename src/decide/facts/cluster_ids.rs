@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use super::leadership;
 use crate::model::{
-    names::PodName, node::NodeView, observation::Observation, raft::quorum, workload::Pod,
+    kube::workload::Pod,
+    names::PodName,
+    observation::Observation,
+    server::{node::NodeView, raft::quorum},
 };
 
 pub(crate) fn of(node: &NodeView) -> Option<&str> {

@@ -11,14 +11,15 @@ use super::{
     unreached,
 };
 use crate::model::{
+    config::{server_config::Server, setting::SealSecret},
     fact::Fact,
+    kube::{
+        template_revision::TemplateRevision,
+        workload::{ContainerState, Pod, Workload},
+    },
     names::PodName,
-    node::Health,
     observation::Observation,
-    server_config::Server,
-    setting::SealSecret,
-    template_revision::TemplateRevision,
-    workload::{ContainerState, Pod, Workload},
+    server::node::Health,
 };
 
 /// How long a server may need to open its listener.

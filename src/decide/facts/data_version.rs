@@ -4,13 +4,12 @@
 use super::{cure, image_version, leadership, server_log, versions::is_one_way};
 use crate::model::{
     evidence::{Evidence, VolumeVersion},
+    kube::{template_revision::TemplateRevision, workload::Pod},
     names::PodName,
-    node::NodeView,
     observation::Observation,
-    record::RunRecord,
-    template_revision::TemplateRevision,
+    run::record::RunRecord,
+    server::node::NodeView,
     version::Version,
-    workload::Pod,
 };
 
 /// Whether a server does not serve, and there is no leader to ask.

@@ -1,7 +1,9 @@
 //! Rolling upgrades of one or two voters, which lose quorum whenever a pod restarts.
 
 use crate::model::{
-    action::ReleaseBy, observation::Observation, record::RunRecord, waiver::Waiver,
+    check::waiver::Waiver,
+    observation::Observation,
+    run::{action::ReleaseBy, record::RunRecord},
 };
 
 /// Whether the run restarts the pods of a cluster with one or two voters, so that each restart

@@ -1,8 +1,8 @@
 //! Servers that `OrderedReady` does not recreate while a lower pod is not Ready.
 
 use crate::model::{
+    advice::next_step::NextStep,
     names::{ClusterRef, PodName},
-    next_step::NextStep,
     observation::Observation,
     repair::{Goal, Repair, Step},
 };

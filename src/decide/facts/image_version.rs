@@ -2,10 +2,10 @@
 
 use crate::model::{
     image::{repository, tag},
-    node::NodeView,
+    kube::workload::Pod,
     observation::Observation,
+    server::node::NodeView,
     version::Version,
-    workload::Pod,
 };
 
 /// The image of each pod whose server responded, with the version that it reported.

@@ -6,12 +6,14 @@ use jiff::Timestamp;
 
 use super::{members, start_steps_done};
 use crate::model::{
-    blocker::Blocker,
+    kube::workload::{ContainerState, Pod, Workload},
     names::PodName,
-    node::{LeaderAnswer, NodeView},
     observation::Observation,
-    raft::quorum,
-    workload::{ContainerState, Pod, Workload},
+    run::blocker::Blocker,
+    server::{
+        node::{LeaderAnswer, NodeView},
+        raft::quorum,
+    },
 };
 
 /// The active server, as agreed by a majority.

@@ -1,6 +1,10 @@
 //! What the advice for planned maintenance shares.
 
-use crate::model::{command::Command, names::ClusterRef, next_step::NextStep, version::Version};
+use crate::model::{
+    advice::{command::Command, next_step::NextStep},
+    names::ClusterRef,
+    version::Version,
+};
 
 /// The page of the manual that has the procedures.
 pub(crate) const GUIDE: &str = "docs/guides/maintenance.md";

@@ -3,13 +3,12 @@
 use std::net::IpAddr;
 
 use crate::model::{
-    command::Command,
+    advice::{command::Command, next_step::NextStep},
     fact::Fact,
+    kube::workload::Pod,
     names::PodName,
-    next_step::NextStep,
     observation::Observation,
-    raft::{Membership, Peer},
-    workload::Pod,
+    server::raft::{Membership, Peer},
 };
 
 /// Whether a blue/green upgrade is unfinished. It adds, demotes and removes members on purpose.

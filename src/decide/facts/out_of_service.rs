@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::model::{
-    command::Command,
+    advice::{command::Command, next_step::NextStep},
     inventory::{Inventory, Reach},
+    kube::workload::Pod,
     names::PodName,
-    next_step::NextStep,
     observation::Observation,
-    workload::Pod,
 };
 
 /// The command that starts these pods of lost nodes elsewhere, on their own volumes. It omits a pod

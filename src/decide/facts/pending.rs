@@ -4,15 +4,18 @@ use std::collections::BTreeSet;
 
 use super::{image_version, versions::is_one_way};
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     cluster::Cluster,
-    command::Command,
+    config::{
+        pending_change::{
+            Difference, Doubt, LabelChanges, Pending, PendingChange, TemplateDifference,
+        },
+        setting::ChartCopy,
+    },
+    kube::workload::Workload,
     names::{ClusterRef, PodName, PodRef},
-    next_step::NextStep,
     observation::Observation,
-    pending_change::{Difference, Doubt, LabelChanges, Pending, PendingChange, TemplateDifference},
-    record::RunRecord,
-    setting::ChartCopy,
-    workload::Workload,
+    run::record::RunRecord,
 };
 
 fn change(difference: &Difference, observed: &Observation) -> PendingChange {

@@ -1,11 +1,12 @@
 //! How to install a plugin in the form that both 2.6 and 2.7 accept, and move a mount to it.
 
 use crate::model::{
-    backends::{Backend, Backends},
-    command::Command,
-    next_step::NextStep,
-    plugin_settings::{Contents, PluginSettings},
-    server_config::Plugin,
+    advice::{command::Command, next_step::NextStep},
+    config::{
+        plugin_settings::{Contents, PluginSettings},
+        server_config::Plugin,
+    },
+    server::backends::{Backend, Backends},
     version::Version,
 };
 

@@ -6,12 +6,14 @@ use jiff::SignedDuration;
 
 use super::leadership;
 use crate::model::{
-    halt::HaltReason,
-    node::NodeView,
+    kube::{
+        other_container::OtherContainer,
+        warning::Warning,
+        workload::{ContainerState, Pod},
+    },
     observation::Observation,
-    other_container::OtherContainer,
-    warning::Warning,
-    workload::{ContainerState, Pod},
+    run::halt::HaltReason,
+    server::node::NodeView,
 };
 
 /// Why a pod fails to start. Each class has its own timeout: for example, a missing image stays
@@ -289,7 +291,7 @@ pub(crate) fn is_current(warning: &Warning, pod: &Pod) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{decide::example::Example, model::other_container::ContainerKind};
+    use crate::{decide::example::Example, model::kube::other_container::ContainerKind};
 
     /// A pod that is not Ready and has the given container state.
     fn not_ready(container: ContainerState) -> Pod {

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use crate::model::{
-    blocker::Blocker,
-    workload::{ContainerState, Pod},
+    kube::workload::{ContainerState, Pod},
+    run::blocker::Blocker,
 };
 
 use super::pod_failure;
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::{
+        model::kube::{
             other_container::{ContainerKind, OtherContainer},
             warning::Warning,
             workload::Disruption,

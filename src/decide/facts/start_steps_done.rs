@@ -4,9 +4,9 @@ use super::versions::is;
 use crate::model::{
     cluster::Cluster,
     fact::Fact,
+    kube::workload::Workload,
     observation::Observation,
-    record::{RunRecord, TemplateImage},
-    workload::Workload,
+    run::record::{RunRecord, TemplateImage},
 };
 
 /// Whether the cluster resource was observed and satisfies `what`.
@@ -80,7 +80,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::blue_green::{BlueGreenPhase, BlueGreenStatus},
+        model::blue_green::status::{BlueGreenPhase, BlueGreenStatus},
     };
 
     #[test]

@@ -1,10 +1,12 @@
 //! Predicts whether a version of OpenBao starts with a configuration (`docs/facts/openbao.md` O45).
 
 use crate::model::{
-    node::NodeView,
+    config::{
+        plugin_settings::{Binary, Checksum, Contents, PluginSettings, Stanza},
+        server_config::{Plugin, Server, ServerConfig},
+    },
     observation::Observation,
-    plugin_settings::{Binary, Checksum, Contents, PluginSettings, Stanza},
-    server_config::{Plugin, Server, ServerConfig},
+    server::node::NodeView,
     version::Version,
     version_data::{Feature, VersionData},
 };

@@ -2,18 +2,19 @@
 
 use super::{leadership, unseal};
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     assessment::{Assessment, Severity},
     chart::{CHART_LABEL, PLACEHOLDERS, TemplateOwner, helm_upgrade},
-    chart_hold::switch_to_on_delete,
     cluster::Cluster,
-    command::Command,
-    next_step::NextStep,
-    node::NodeView,
+    config::{
+        server_config::{SHAMIR, Server, ServerConfig},
+        storage::{Backing, Mount, innermost},
+        store::{Store, StoreKind},
+    },
+    kube::chart_hold::switch_to_on_delete,
     observation::Observation,
     repair::{FoundStore, Goal, Volume},
-    server_config::{SHAMIR, Server, ServerConfig},
-    storage::{Backing, Mount, innermost},
-    store::{Store, StoreKind},
+    server::node::NodeView,
 };
 
 /// `baoctl migrate`, if the cluster is a single server of the chart, and no run is unfinished.

@@ -1,6 +1,9 @@
 //! Detects servers that do not use Raft storage. baoctl's safety rules do not apply to them.
 
-use crate::model::{observation::Observation, server_config::Server, store::Store};
+use crate::model::{
+    config::{server_config::Server, store::Store},
+    observation::Observation,
+};
 
 /// The storage type that the servers report, if none of them runs Raft.
 pub(crate) fn other_than_raft(observed: &Observation) -> Option<&str> {

@@ -3,10 +3,12 @@
 use jiff::SignedDuration;
 
 use crate::model::{
+    kube::{
+        service::ACTIVE_LABEL,
+        workload::{ContainerState, Pod},
+    },
     observation::Observation,
-    raft::quorum,
-    service::ACTIVE_LABEL,
-    workload::{ContainerState, Pod},
+    server::raft::quorum,
 };
 
 /// How long a server that keeps exiting can appear to run after each restart.

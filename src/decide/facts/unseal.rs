@@ -3,8 +3,11 @@
 use std::time::Duration;
 
 use crate::model::{
-    command::Command, names::PodName, next_step::NextStep, observation::Observation,
-    record::RunRecord, waiver::Waiver,
+    advice::{command::Command, next_step::NextStep},
+    check::waiver::Waiver,
+    names::PodName,
+    observation::Observation,
+    run::record::RunRecord,
 };
 
 /// How long to wait for each pod to be unsealed, unless the start timeout is longer.

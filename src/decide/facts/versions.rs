@@ -2,8 +2,11 @@
 //! built into baoctl.
 
 use crate::model::{
-    blue_green_run::Until, one_way_limit::OneWayLimit, record::RunRecord, version::Version,
-    version_data::VersionData, waiver::Waiver,
+    blue_green::blue_green_run::Until,
+    check::{one_way_limit::OneWayLimit, waiver::Waiver},
+    run::record::RunRecord,
+    version::Version,
+    version_data::VersionData,
 };
 
 /// The maximum number of advisories that a message lists by name. Above this, it gives only the

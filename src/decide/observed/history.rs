@@ -15,15 +15,15 @@ use super::{
 use crate::{
     decide::facts::{leadership, limits::STEP_DOWN_FORGOTTEN},
     model::{
-        action::Action,
-        blocker::Blocker,
         fact::Fact,
+        kube::service::Service,
         names::{PodName, PodRef, Pool},
-        node::NodeView,
         observation::Observation,
-        raft::{Identity, Membership},
-        record::RunRecord,
-        service::Service,
+        run::{action::Action, blocker::Blocker, record::RunRecord},
+        server::{
+            node::NodeView,
+            raft::{Identity, Membership},
+        },
     },
 };
 

@@ -1,8 +1,8 @@
 //! Tracks whether the pre-promotion hook's Job had already failed when this process started.
 
 use crate::model::{
+    blue_green::hook::{HookJob, HookState},
     fact::Fact,
-    hook::{HookJob, HookState},
 };
 
 /// The state of the hook's Job when this process first observed it.

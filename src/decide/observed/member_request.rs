@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use crate::model::{action::MemberChange, names::PodName};
+use crate::model::{names::PodName, run::action::MemberChange};
 
 /// The longest gap between two requests that belong to the same series. baoctl repeats an
 /// ineffective request after half of this time, so its retries stay in one series.

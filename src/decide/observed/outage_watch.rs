@@ -9,7 +9,8 @@ use crate::{
         server_log::{self, Logged},
     },
     model::{
-        log_cause::LogCause, names::PodRef, node::NodeView, observation::Observation, workload::Pod,
+        kube::workload::Pod, log_cause::LogCause, names::PodRef, observation::Observation,
+        server::node::NodeView,
     },
 };
 

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 
 use crate::model::{
     names::PodName,
-    raft::{Membership, Peer},
+    server::raft::{Membership, Peer},
 };
 
 use super::history::History;

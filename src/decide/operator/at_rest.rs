@@ -9,8 +9,12 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action, blocker::Blocker, cluster::Cluster, image::repository, names::Pool,
-        record::RunRecord, version::Version, workload::UpdateStrategy,
+        cluster::Cluster,
+        image::repository,
+        kube::workload::UpdateStrategy,
+        names::Pool,
+        run::{action::Action, blocker::Blocker, record::RunRecord},
+        version::Version,
     },
 };
 
@@ -112,7 +116,7 @@ mod tests {
     use crate::decide::example::Example;
     use crate::model::{
         cluster::{OperationLock, UpgradeStatus},
-        intent::Order,
+        run::intent::Order,
     };
 
     #[test]

@@ -11,16 +11,18 @@ use crate::{
         safety::may_disrupt::disturbing, world::World,
     },
     model::{
-        action::{Action, Hold},
-        blocker::Blocker,
         cluster::Cluster,
         fact::Fact,
-        intent::DriverChange,
+        kube::workload::{Pod, UpdateStrategy},
         names::Pool,
         observation::Observation,
-        plan::{Plan, PlanStep},
-        record::RunRecord,
-        workload::{Pod, UpdateStrategy},
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            intent::DriverChange,
+            plan::{Plan, PlanStep},
+            record::RunRecord,
+        },
     },
 };
 

@@ -3,10 +3,9 @@
 //! (`docs/facts/operator.md` P44).
 
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     check::CheckId,
     cluster::Cluster,
-    command::Command,
-    next_step::NextStep,
     platform::{Migration, Platform},
 };
 

@@ -13,15 +13,17 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, Hold},
-        blocker::Blocker,
         cluster::{Cluster, OperationLock},
         fact::Fact,
-        halt::{Halt, HaltReason},
-        intent::DriverChange,
+        kube::workload::UpdateStrategy,
         names::Pool,
-        record::RunRecord,
-        workload::UpdateStrategy,
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            intent::DriverChange,
+            record::RunRecord,
+        },
     },
 };
 

@@ -10,11 +10,13 @@ use crate::{
         world::World,
     },
     model::{
+        advice::command::Command,
         cluster::Cluster,
-        command::Command,
-        halt::{Halt, HaltReason},
         names::ClusterRef,
-        record::RunRecord,
+        run::{
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
 };
 

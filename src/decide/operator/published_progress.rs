@@ -11,13 +11,11 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         cluster::Cluster,
+        kube::workload::{Pod, Workload},
         names::Pool,
-        record::RunRecord,
+        run::{action::Action, blocker::Blocker, record::RunRecord},
         version::Version,
-        workload::{Pod, Workload},
     },
 };
 

@@ -14,21 +14,22 @@ use std::fmt;
 use crate::{
     decide::{Decision, world::World},
     model::{
-        action::{Action, Hold},
-        blocker::Blocker,
-        check::CheckId,
+        check::{CheckId, waiver::Waiver},
         cluster::{Cluster, ImageFailurePolicy},
         fact::Fact,
-        halt::{Halt, HaltReason},
-        intent::DriverChange,
+        kube::workload::{UpdateStrategy, Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
-        plan::PlanStep,
         platform::Platform,
-        record::RunRecord,
-        run_kind::RunKind,
-        waiver::Waiver,
-        workload::{UpdateStrategy, Workload},
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            intent::DriverChange,
+            plan::PlanStep,
+            record::RunRecord,
+            run_kind::RunKind,
+        },
     },
 };
 

@@ -1,6 +1,9 @@
 //! How to release a cluster that one of the operator's restores has locked.
 
-use crate::model::{cluster::Cluster, command::Command, next_step::NextStep};
+use crate::model::{
+    advice::{command::Command, next_step::NextStep},
+    cluster::Cluster,
+};
 
 const COLUMNS: &str = "custom-columns=NAME:.metadata.name,CLUSTER:.spec.cluster,PHASE:.status.\
                        phase,UID:.metadata.uid";

@@ -27,12 +27,14 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, Hold},
-        blocker::Blocker,
+        kube::workload::{Pod, UpdateStrategy, Workload},
         names::Pool,
-        node::NodeView,
-        run_kind::TargetSource,
-        workload::{Pod, UpdateStrategy, Workload},
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            run_kind::TargetSource,
+        },
+        server::node::NodeView,
     },
 };
 

@@ -8,12 +8,14 @@ use super::{
 use crate::{
     decide::{facts::versions::is, world::World},
     model::{
-        action::{Action, Hold},
         cluster::Cluster,
         fact::Fact,
+        kube::workload::{UpdateStrategy, Workload},
         names::{PodName, Pool},
-        record::RunRecord,
-        workload::{UpdateStrategy, Workload},
+        run::{
+            action::{Action, Hold},
+            record::RunRecord,
+        },
     },
 };
 

@@ -9,7 +9,9 @@ use super::{operation_lock::is_driven_by, published_progress};
 use crate::{
     decide::{Decision, world::World},
     model::{
-        action::Action, blocker::Blocker, cluster::Cluster, intent::DriverChange, names::PodName,
+        cluster::Cluster,
+        names::PodName,
+        run::{action::Action, blocker::Blocker, intent::DriverChange},
     },
 };
 

@@ -18,17 +18,19 @@ use crate::{
         },
     },
     model::{
-        action::{Action, ReleaseBy},
         cluster::Cluster,
-        intent::{DriverChange, Order},
+        config::server_config::changes,
+        kube::workload::{Pod, Workload},
         names::{ClusterRef, PodName, Pool},
         observation::Observation,
-        plan::{Plan, PlanStep},
-        record::RunRecord,
-        run_kind::RunKind,
-        server_config::changes,
+        run::{
+            action::{Action, ReleaseBy},
+            intent::{DriverChange, Order},
+            plan::{Plan, PlanStep},
+            record::RunRecord,
+            run_kind::RunKind,
+        },
         survey::Survey,
-        workload::{Pod, Workload},
     },
 };
 

@@ -10,17 +10,20 @@ use crate::{
         },
     },
     model::{
-        action::Action,
-        blue_green::PromotionHook,
-        blue_green_run::{BlueGreenRun, Until},
-        colour_parts::ColourParts,
-        hook::HookJob,
+        blue_green::{
+            blue_green_run::{BlueGreenRun, Until},
+            colour_parts::ColourParts,
+            hook::HookJob,
+            status::PromotionHook,
+        },
+        kube::{volume::Volume, workload::Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
-        plan::{Plan, PlanStep},
-        record::RunRecord,
-        volume::Volume,
-        workload::Workload,
+        run::{
+            action::Action,
+            plan::{Plan, PlanStep},
+            record::RunRecord,
+        },
     },
 };
 

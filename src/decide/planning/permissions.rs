@@ -2,12 +2,11 @@
 
 use crate::decide::steps::chart_partition;
 use crate::model::{
-    action::ReleaseBy,
     cluster::Cluster,
     observation::Observation,
     platform::Platform,
-    record::RunRecord,
     rights::{Condition, HOLDS_ROLLOUT, NEEDS, Object, Purpose, Role},
+    run::{action::ReleaseBy, record::RunRecord},
     survey::Permission,
 };
 

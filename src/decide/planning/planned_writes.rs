@@ -9,18 +9,22 @@ use crate::{
         steps::chart_partition,
     },
     model::{
-        action::{Action, Hold, ReleaseBy},
-        blue_green::{BlueGreenPhase, BlueGreenStatus},
-        blue_green_run::BlueGreenRun,
+        blue_green::{
+            blue_green_run::BlueGreenRun,
+            colour_parts::ColourParts,
+            status::{BlueGreenPhase, BlueGreenStatus},
+        },
         cluster::Cluster,
-        colour_parts::ColourParts,
-        intent::DriverChange,
+        kube::workload::Workload,
         names::Pool,
         observation::Observation,
-        record::{RunRecord, TemplateImage},
-        run_kind::RunKind,
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            intent::DriverChange,
+            record::{RunRecord, TemplateImage},
+            run_kind::RunKind,
+        },
         version::Version,
-        workload::Workload,
     },
 };
 

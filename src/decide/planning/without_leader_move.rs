@@ -9,7 +9,7 @@ use crate::{
         evidence::{Evidence, VolumeVersion},
         names::{ClusterRef, Pool},
         observation::Observation,
-        plan::{Plan, PlanStep},
+        run::plan::{Plan, PlanStep},
     },
 };
 

@@ -2,13 +2,11 @@
 //! the planned writes.
 
 use crate::model::{
-    check::CheckId,
+    advice::next_step::NextStep,
+    check::{CheckId, finding::Finding, missing_flag::MissingFlag},
     fact::Fact,
-    finding::Finding,
-    intent::Order,
-    missing_flag::MissingFlag,
-    next_step::NextStep,
     rights::HOLDS_ROLLOUT,
+    run::intent::Order,
     survey::{DryRun, Permission},
 };
 
@@ -74,7 +72,7 @@ pub(super) fn permissions(preflight: &Preflight<'_>) -> Finding {
 }
 
 pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
-    use crate::model::action::{Action, Hold, ReleaseBy};
+    use crate::model::run::action::{Action, Hold, ReleaseBy};
     const ID: CheckId = CheckId::KubeAdmission;
     if cannot_hold_rollout(preflight) {
         return Finding::skipped(ID, "a permission is missing");

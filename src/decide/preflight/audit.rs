@@ -10,7 +10,9 @@ use crate::{
         trial::report,
     },
     model::{
-        audit_device::AuditDevice, check::CheckId, command::Command, finding::Finding,
+        advice::command::Command,
+        check::{CheckId, finding::Finding},
+        config::audit_device::AuditDevice,
         version_data::Feature,
     },
 };

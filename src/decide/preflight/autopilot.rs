@@ -8,8 +8,11 @@ use crate::{
         waiting::timeouts,
     },
     model::{
-        check::CheckId, command::Command, dead_servers::Cleanup, fact::Fact, finding::Finding,
+        advice::command::Command,
+        check::{CheckId, finding::Finding},
+        fact::Fact,
         names::PodName,
+        server::dead_servers::Cleanup,
     },
 };
 

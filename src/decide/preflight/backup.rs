@@ -6,13 +6,15 @@ use super::{Preflight, evaluate_fact, is_before_point_of_no_return};
 use crate::{
     decide::{facts::leadership, safety::irreversible},
     model::{
-        check::CheckId,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+            waiver::Waiver,
+        },
         cluster::{Backup, Cluster},
         fact::Fact,
-        finding::{Finding, Verdict},
-        missing_flag::MissingFlag,
-        record::{RunRecord, SnapshotRecord},
-        waiver::Waiver,
+        run::record::{RunRecord, SnapshotRecord},
     },
 };
 

@@ -5,8 +5,10 @@ use crate::{
     decide::facts::leadership,
     model::{
         assessment::ProblemId,
-        check::{CheckId, Need},
-        finding::{Finding, Verdict},
+        check::{
+            CheckId, Need,
+            finding::{Finding, Verdict},
+        },
         survey::Login,
     },
 };

@@ -1,8 +1,11 @@
 //! The additional checks of a blue/green run.
 
 use crate::model::{
-    blue_green_run::BlueGreenRun, check::CheckId, command::Command, fact::Fact, finding::Finding,
-    names::PodName, revision::Revision,
+    advice::command::Command,
+    blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
+    check::{CheckId, finding::Finding},
+    fact::Fact,
+    names::PodName,
 };
 
 use super::{Preflight, evaluate_fact, quota};

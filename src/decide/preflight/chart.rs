@@ -1,16 +1,16 @@
 //! The additional checks of a run on a Helm chart cluster.
 
 use crate::model::{
+    advice::command::Command,
     chart::TemplateOwner,
-    chart_hold::{ALL_PODS, ChartHold},
-    check::CheckId,
+    check::{CheckId, finding::Finding, waiver::Waiver},
     cluster::Cluster,
-    command::Command,
-    finding::Finding,
-    node::NodeView,
-    record::TemplateImage,
-    waiver::Waiver,
-    workload::{Pod, Workload},
+    kube::{
+        chart_hold::{ALL_PODS, ChartHold},
+        workload::{Pod, Workload},
+    },
+    run::record::TemplateImage,
+    server::node::NodeView,
 };
 
 use super::{Preflight, doubt, evaluate_fact, read_only};

@@ -8,9 +8,12 @@ use crate::{
         run_choice::declared,
     },
     model::{
-        check::CheckId, cluster::Cluster, command::Command, fact::Fact, finding::Finding,
-        missing_flag::MissingFlag, next_step::NextStep, node::NodeView, pause::PauseRequest,
-        remark::Remark,
+        advice::{command::Command, next_step::NextStep},
+        check::{CheckId, finding::Finding, missing_flag::MissingFlag, remark::Remark},
+        cluster::Cluster,
+        fact::Fact,
+        run::pause::PauseRequest,
+        server::node::NodeView,
     },
 };
 

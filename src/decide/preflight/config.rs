@@ -9,14 +9,18 @@ use crate::{
         safety::gates,
     },
     model::{
-        check::CheckId,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            waiver::Waiver,
+        },
+        config::{
+            server_config::{Gap, Server, changes},
+            setting::ChartCopy,
+        },
         fact::Fact,
-        finding::{Finding, Verdict},
         observation::Observation,
-        record::RunRecord,
-        server_config::{Gap, Server, changes},
-        setting::ChartCopy,
-        waiver::Waiver,
+        run::record::RunRecord,
     },
 };
 

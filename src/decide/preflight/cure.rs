@@ -5,9 +5,11 @@ use crate::{
     decide::facts::leadership,
     model::{
         assessment::{Problem, ProblemId},
-        check::{CheckId, Excuse, Need},
-        finding::{Finding, Verdict},
-        missing_flag::MissingFlag,
+        check::{
+            CheckId, Excuse, Need,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+        },
         names::PodName,
     },
 };

@@ -4,15 +4,16 @@ use super::Preflight;
 use crate::{
     decide::facts::downtime,
     model::{
-        budget::DisruptionBudget,
-        check::CheckId,
-        command::Command,
+        advice::{command::Command, next_step::NextStep},
+        check::{
+            CheckId,
+            finding::Finding,
+            missing_flag::MissingFlag,
+            remark::{self, Remark},
+        },
         fact::Fact,
-        finding::Finding,
-        intent::Order,
-        missing_flag::MissingFlag,
-        next_step::NextStep,
-        remark::{self, Remark},
+        kube::budget::DisruptionBudget,
+        run::intent::Order,
     },
 };
 

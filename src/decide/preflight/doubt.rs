@@ -5,7 +5,7 @@
 use super::{Preflight, Subject};
 use crate::{
     decide::facts::{cure, downtime, leadership},
-    model::finding::{Finding, Verdict, reported},
+    model::check::finding::{Finding, Verdict, reported},
 };
 
 /// Whether a cure replaces a pod that has served, and so may serve again if it is left alone.

@@ -9,12 +9,14 @@ use super::{
     without_login, without_raft, workload,
 };
 use crate::model::{
-    blue_green_run::BlueGreenRun,
-    check::{CheckId, Scope, check_functions},
+    blue_green::blue_green_run::BlueGreenRun,
+    check::{
+        CheckId, Scope, check_functions,
+        finding::{self, Finding},
+        remark::{self, Remark},
+    },
     cluster::Cluster,
-    finding::{self, Finding},
-    remark::{self, Remark},
-    workload::Workload,
+    kube::workload::Workload,
 };
 
 /// The function of a check, by what it takes for granted.

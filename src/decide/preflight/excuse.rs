@@ -3,8 +3,8 @@
 use super::{Preflight, cure, occasion, scaling::Scaling, version, without_raft};
 use crate::{
     decide::safety::irreversible,
-    model::{
-        check::{Excuse, Waivable},
+    model::check::{
+        Excuse, Waivable,
         finding::{Finding, Verdict},
         remark::{self, Remark},
     },

@@ -3,16 +3,20 @@
 use crate::{
     decide::facts::pending::{print_role, restart_anyway},
     model::{
+        advice::command::Command,
         chart::CHART_LABEL,
-        check::CheckId,
-        command::Command,
-        finding::{Finding, Verdict},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            waiver::Waiver,
+        },
+        config::{
+            pending_change::{Doubt, Pending},
+            server_config::Server,
+        },
         names::ClusterRef,
         observation::Observation,
-        pending_change::{Doubt, Pending},
-        sanitize::sanitized,
-        server_config::Server,
-        waiver::Waiver,
+        text::sanitize::sanitized,
     },
 };
 

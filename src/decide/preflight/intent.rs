@@ -6,13 +6,12 @@ use super::Subject;
 use crate::{
     decide::facts::limits::START_TIMEOUT,
     model::{
-        endpoint::Caller,
-        intent::{OrderChoice, StepDownVia},
+        check::{one_way_limit::OneWayLimit, waiver::Waiver},
+        kube::endpoint::Caller,
         names::ClusterRef,
-        one_way_limit::OneWayLimit,
+        run::intent::{OrderChoice, StepDownVia},
         trial::TrialMode,
         version_data::VersionData,
-        waiver::Waiver,
     },
 };
 

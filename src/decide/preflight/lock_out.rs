@@ -2,7 +2,9 @@
 
 use super::{Preflight, doubt};
 use crate::model::{
-    check::CheckId, endpoint::Caller, finding::Finding, server_config::Server, setting::Demand,
+    check::{CheckId, finding::Finding},
+    config::{server_config::Server, setting::Demand},
+    kube::endpoint::Caller,
     version::Version,
 };
 

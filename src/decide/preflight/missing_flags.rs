@@ -1,7 +1,7 @@
 //! Which findings ask only for a flag.
 
-use crate::model::{
-    check::CheckId,
+use crate::model::check::{
+    CheckId,
     finding::{Finding, reported},
     missing_flag::MissingFlag,
 };

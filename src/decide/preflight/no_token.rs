@@ -3,7 +3,7 @@
 use super::Preflight;
 use crate::{
     decide::safety::idle,
-    model::{check::CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
+    model::check::{CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
 };
 
 pub(super) fn finding(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding> {

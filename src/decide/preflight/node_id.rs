@@ -2,7 +2,10 @@
 
 use crate::{
     decide::facts::members::is_generated_id,
-    model::{check::CheckId, finding::Finding, server_config::Server},
+    model::{
+        check::{CheckId, finding::Finding},
+        config::server_config::Server,
+    },
 };
 
 use super::{

@@ -8,22 +8,22 @@ use crate::{
         assessment::Context, facts::versions::is, safety::leader_candidates::STANDBY_READS_CHECK,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
-        check::CheckId,
-        command::Command,
-        connection_failure::ConnectionFailure,
-        endpoint::Route,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+            remark::{self, Remark},
+            waiver::Waiver,
+        },
+        config::server_config::{SHAMIR, Server},
         evidence::Evidence,
         fact::Fact,
-        finding::{Finding, Verdict},
-        missing_flag::MissingFlag,
+        kube::endpoint::Route,
         names::{PodName, Pool},
-        next_step::NextStep,
-        node::NodeView,
-        remark::{self, Remark},
-        run_kind::TargetSource,
-        server_config::{SHAMIR, Server},
-        waiver::Waiver,
+        run::run_kind::TargetSource,
+        server::{connection_failure::ConnectionFailure, node::NodeView},
     },
 };
 
@@ -36,7 +36,7 @@ fn nodes<'a>(preflight: &Preflight<'a>) -> Vec<(PodName, Option<&'a NodeView>)> 
     ]
     .into_iter()
     .flatten()
-    .flat_map(crate::model::workload::Workload::pod_names)
+    .flat_map(crate::model::kube::workload::Workload::pod_names)
     .map(|name| {
         let node = observed.node(&name);
         (name, node)

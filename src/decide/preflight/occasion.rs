@@ -9,10 +9,12 @@ use super::{
 use crate::{
     decide::safety::irreversible,
     model::{
-        check::{CheckId, Excuse, When},
-        finding::{Finding, Verdict},
-        missing_flag::MissingFlag,
-        pending_change::Pending,
+        check::{
+            CheckId, Excuse, When,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+        },
+        config::pending_change::Pending,
     },
 };
 

@@ -8,11 +8,12 @@ use crate::{
         rendering::{self, CHECK},
     },
     model::{
-        check::CheckId,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+        },
         cluster::{Cluster, ImageFailurePolicy},
-        finding::{Finding, Verdict},
-        intent::DriverChange,
-        run_kind::RunKind,
+        run::{intent::DriverChange, run_kind::RunKind},
     },
 };
 

@@ -3,7 +3,10 @@
 
 use crate::{
     decide::operator::restore_lock,
-    model::{check::CheckId, cluster::Cluster, finding::Finding},
+    model::{
+        check::{CheckId, finding::Finding},
+        cluster::Cluster,
+    },
 };
 
 use super::Preflight;

@@ -3,7 +3,7 @@
 use super::{Preflight, audit, doubt};
 use crate::{
     decide::facts::downtime,
-    model::{check::CheckId, finding::Finding},
+    model::check::{CheckId, finding::Finding},
 };
 
 const SEPARATELY: &str =

@@ -10,11 +10,12 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check::CheckId,
-        finding::Finding,
-        next_step::NextStep,
-        plugin_settings::{Binary, Contents, PluginSettings},
-        server_config::{Plugin, Server},
+        advice::next_step::NextStep,
+        check::{CheckId, finding::Finding},
+        config::{
+            plugin_settings::{Binary, Contents, PluginSettings},
+            server_config::{Plugin, Server},
+        },
     },
 };
 

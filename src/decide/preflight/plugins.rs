@@ -6,15 +6,16 @@ use super::{Preflight, plugin_stanzas, print_policy};
 use crate::{
     decide::{facts::plugin_advice, safety::irreversible},
     model::{
-        backends::{Backend, Backends},
-        check::CheckId,
-        command::Command,
+        advice::{command::Command, next_step::NextStep},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            remark::{self, Remark},
+            waiver::Waiver,
+        },
+        config::server_config::Plugin,
         fact::Fact,
-        finding::{Finding, Verdict},
-        next_step::NextStep,
-        remark::{self, Remark},
-        server_config::Plugin,
-        waiver::Waiver,
+        server::backends::{Backend, Backends},
     },
 };
 

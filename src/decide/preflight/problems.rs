@@ -9,15 +9,16 @@ use crate::{
         facts::pod_failure,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId},
-        check::CheckId,
-        command::Command,
-        finding::{Finding, Verdict},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            waiver::Waiver,
+        },
+        kube::workload::Pod,
         names::PodName,
-        next_step::NextStep,
         observation::Observation,
-        waiver::Waiver,
-        workload::Pod,
     },
 };
 

@@ -4,18 +4,22 @@ use super::{Preflight, Restart, Subject, config::servers, scaling::Scaling, with
 use crate::{
     decide::facts::{downtime, leadership, versions::is_one_way},
     model::{
-        check::{CheckId, Excuse},
+        check::{
+            CheckId, Excuse,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+            one_way_limit::OneWayLimit,
+            remark::{self, Remark},
+            waiver::Waiver,
+        },
+        config::{
+            pending_change::Pending,
+            server_config::{SHAMIR, Server},
+        },
         fact::Fact,
-        finding::{Finding, Verdict},
-        missing_flag::MissingFlag,
+        kube::service::ACTIVE_LABEL,
         names::PodName,
-        one_way_limit::OneWayLimit,
-        pending_change::Pending,
-        remark::{self, Remark},
-        server_config::{SHAMIR, Server},
-        service::ACTIVE_LABEL,
         survey::Survey,
-        waiver::Waiver,
     },
 };
 

@@ -5,9 +5,8 @@
 //! reports it.
 
 use crate::model::{
-    check::CheckId,
-    finding::Finding,
-    room::{Limit, Room},
+    check::{CheckId, finding::Finding},
+    kube::room::{Limit, Room},
 };
 
 use super::{Preflight, evaluate_fact};

@@ -7,17 +7,20 @@ use crate::{
         safety::{gates, quorum},
     },
     model::{
-        blocker::Blocker,
-        check::CheckId,
-        command::Command,
-        finding::{Finding, Verdict},
+        advice::{command::Command, next_step::NextStep},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+        },
+        config::server_config::Server,
+        kube::workload::{Pod, Workload},
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
         observation::Observation,
-        raft::{self, Membership, may_lose_voter},
-        server_config::Server,
-        workload::{Pod, Workload},
+        run::blocker::Blocker,
+        server::{
+            node::NodeView,
+            raft::{self, Membership, may_lose_voter},
+        },
     },
 };
 

@@ -3,8 +3,10 @@
 
 use super::{Preflight, Subject};
 use crate::model::{
-    check::{CheckId, Need},
-    finding::{Finding, Verdict},
+    check::{
+        CheckId, Need,
+        finding::{Finding, Verdict},
+    },
     survey::{Permission, Survey},
 };
 

@@ -16,9 +16,12 @@ use crate::{
         steps::order_choice,
     },
     model::{
-        checked_input::ConfigVersion, intent::StepDownVia, names::ClusterRef,
-        observation::Observation, record::RunRecord, run_kind::RunKind, server_config::Server,
-        survey::Survey, waiver::Waiver,
+        check::waiver::Waiver,
+        config::{checked_input::ConfigVersion, server_config::Server},
+        names::ClusterRef,
+        observation::Observation,
+        run::{intent::StepDownVia, record::RunRecord, run_kind::RunKind},
+        survey::Survey,
     },
 };
 

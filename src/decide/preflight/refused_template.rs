@@ -10,9 +10,12 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check::CheckId, cluster::Cluster, command::Command, finding::Finding, image::repository,
-        next_step::NextStep, record::RunRecord, upgrade_line::UpgradeLine, version::Version,
-        waiver::Waiver,
+        advice::{command::Command, next_step::NextStep},
+        check::{CheckId, finding::Finding, waiver::Waiver},
+        cluster::Cluster,
+        image::repository,
+        run::{record::RunRecord, upgrade_line::UpgradeLine},
+        version::Version,
     },
 };
 

@@ -7,9 +7,11 @@ use crate::{
         trial::coverage,
     },
     model::{
-        check::CheckId,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+        },
         fact::Fact,
-        finding::{Finding, Verdict},
     },
 };
 

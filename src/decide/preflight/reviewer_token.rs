@@ -2,12 +2,10 @@
 
 use super::{Preflight, doubt};
 use crate::model::{
-    check::CheckId,
-    command::Command,
+    advice::{command::Command, next_step::NextStep},
+    check::{CheckId, finding::Finding},
     fact::Fact,
-    finding::Finding,
-    next_step::NextStep,
-    reviewer_token::{Authority, ReviewerToken},
+    server::reviewer_token::{Authority, ReviewerToken},
 };
 
 const ID: CheckId = CheckId::BaoReviewerToken;

@@ -12,19 +12,19 @@ use crate::{
         unreached,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::Assessment,
-        check::{CheckId, Excuse},
-        command::Command,
+        check::{CheckId, Excuse, finding::Finding},
+        config::server_config::ServerConfig,
         evidence::Evidence,
-        finding::Finding,
         inventory::Inventory,
+        kube::workload::Workload,
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
         observation::Observation,
-        raft::{Membership, Peer},
-        server_config::ServerConfig,
-        workload::Workload,
+        server::{
+            node::NodeView,
+            raft::{Membership, Peer},
+        },
     },
 };
 
@@ -366,10 +366,12 @@ mod tests {
     use crate::{
         decide::{assessment::assess, example::Example},
         model::{
+            check::finding::Verdict,
+            config::{
+                server_config::{Server, ServerConfig},
+                storage::{Backing, Mount},
+            },
             fact::Fact,
-            finding::Verdict,
-            server_config::{Server, ServerConfig},
-            storage::{Backing, Mount},
         },
     };
 

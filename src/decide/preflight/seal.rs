@@ -14,14 +14,13 @@ use crate::{
         safety::seal,
     },
     model::{
-        backends::{NamespaceSeal, NamespaceSeals},
-        check::CheckId,
-        finding::Finding,
-        missing_flag::MissingFlag,
-        node::NodeView,
-        server_config::{Gap, Plugin, SHAMIR, Server},
+        check::{CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
+        config::server_config::{Gap, Plugin, SHAMIR, Server},
+        server::{
+            backends::{NamespaceSeal, NamespaceSeals},
+            node::NodeView,
+        },
         version_data::Feature,
-        waiver::Waiver,
     },
 };
 

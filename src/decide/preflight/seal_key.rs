@@ -1,7 +1,8 @@
 //! Whether the new pods have the key that encrypts the cluster's root key.
 
 use crate::model::{
-    check::CheckId, finding::Finding, server_config::ServerConfig, setting::SealSetting,
+    check::{CheckId, finding::Finding},
+    config::{server_config::ServerConfig, setting::SealSetting},
 };
 
 const ID: CheckId = CheckId::ConfigSeal;
@@ -143,8 +144,8 @@ fn external_key(running: &ServerConfig, next: &ServerConfig) -> Option<Finding> 
 mod tests {
     use super::*;
     use crate::model::{
-        finding::Verdict::{self, Fail, Warn},
-        setting::Digest,
+        check::finding::Verdict::{self, Fail, Warn},
+        config::setting::Digest,
     };
 
     fn seal(settings: &[(&'static str, &str)]) -> ServerConfig {

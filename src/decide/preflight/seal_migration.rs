@@ -3,12 +3,13 @@
 use crate::{
     decide::facts::{leadership, maintenance, storage_advice::Release},
     model::{
-        check::CheckId,
-        command::Command,
-        finding::{Finding, Verdict},
-        next_step::NextStep,
-        record::RunRecord,
-        server_config::Server,
+        advice::{command::Command, next_step::NextStep},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+        },
+        config::server_config::Server,
+        run::record::RunRecord,
         survey::Survey,
     },
 };

@@ -7,11 +7,10 @@ use crate::{
         safety::services::{CHECK, to_track},
     },
     model::{
-        check::CheckId,
+        check::{CheckId, finding::Finding},
+        config::server_config::Server,
         fact::Fact,
-        finding::Finding,
-        server_config::Server,
-        service::{ACTIVE_LABEL, Service, TrackedService},
+        kube::service::{ACTIVE_LABEL, Service, TrackedService},
         survey::{Permission, Survey},
     },
 };

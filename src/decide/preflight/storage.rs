@@ -1,12 +1,13 @@
 //! Whether the Raft data survives the replacement of each pod.
 
 use crate::model::{
-    check::CheckId,
-    command::Command,
-    finding::Finding,
+    advice::command::Command,
+    check::{CheckId, finding::Finding},
+    config::{
+        server_config::{Gap, Server, ServerConfig},
+        storage::Backing,
+    },
     observation::Observation,
-    server_config::{Gap, Server, ServerConfig},
-    storage::Backing,
 };
 
 use super::{

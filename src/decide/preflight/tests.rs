@@ -25,18 +25,19 @@ use crate::{
         preflight::Preflight,
     },
     model::{
-        action::Action,
         assessment::Assessment,
-        blue_green::{BlueGreenPhase, BlueGreenStatus},
-        check::{CheckId, Scope},
+        blue_green::status::{BlueGreenPhase, BlueGreenStatus},
+        check::{
+            CheckId, Scope,
+            finding::{Finding, Verdict},
+            waiver::Waiver,
+        },
         cluster::OperationLock,
         evidence::Evidence,
         fact::Fact,
-        finding::{Finding, Verdict},
-        record::RunRecord,
+        kube::workload::UpdateStrategy,
+        run::{action::Action, record::RunRecord},
         survey::{DryRun, Login, Permission, Survey},
-        waiver::Waiver,
-        workload::UpdateStrategy,
     },
 };
 

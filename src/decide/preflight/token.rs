@@ -4,14 +4,11 @@ use super::{Preflight, evaluate_fact, without_login};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{
-        check::CheckId,
-        command::Command,
+        advice::{command::Command, next_step::NextStep},
+        check::{CheckId, finding::Finding},
         fact::Fact,
-        finding::Finding,
-        intent::StepDownVia,
-        next_step::NextStep,
-        plan::expected_seconds,
         rights::{CAPABILITIES_SELF, PATHS, PathNeed, line},
+        run::{intent::StepDownVia, plan::expected_seconds},
         survey::Login,
     },
 };

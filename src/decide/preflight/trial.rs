@@ -8,17 +8,17 @@ use crate::{
         trial,
     },
     model::{
-        change::Aspect,
-        check::CheckId,
+        check::{CheckId, finding::Finding, waiver::Waiver},
+        config::{
+            change::Aspect,
+            server_config::{SHAMIR, Server, config_written_at},
+            setting::SealSecret,
+        },
         fact::Fact,
-        finding::Finding,
+        kube::replacement::Replacement,
         names::PodName,
-        node::NodeView,
-        replacement::Replacement,
-        server_config::{SHAMIR, Server, config_written_at},
-        setting::SealSecret,
+        server::node::NodeView,
         trial::{Assignment, Proof, Reason, TrialMode},
-        waiver::Waiver,
     },
 };
 

@@ -17,18 +17,19 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        check::CheckId,
+        advice::next_step::NextStep,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+            one_way_limit::OneWayLimit,
+            remark::{self, Remark},
+            waiver::Waiver,
+        },
         fact::Fact,
-        finding::{Finding, Verdict},
-        missing_flag::MissingFlag,
-        next_step::NextStep,
-        one_way_limit::OneWayLimit,
-        record::RunRecord,
-        remark::{self, Remark},
-        run_kind::TargetSource,
+        run::{record::RunRecord, run_kind::TargetSource},
         version::Version,
         version_data::{Feature, VersionData},
-        waiver::Waiver,
     },
 };
 

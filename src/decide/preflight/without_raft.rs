@@ -8,12 +8,13 @@ use crate::{
         versions::{is_one_way, is_reversible},
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, ProblemId},
-        check::{CheckId, Excuse},
-        command::Command,
-        finding::{Finding, Verdict},
-        next_step::NextStep,
-        store::{Store, StoreKind},
+        check::{
+            CheckId, Excuse,
+            finding::{Finding, Verdict},
+        },
+        config::store::{Store, StoreKind},
     },
 };
 

@@ -4,17 +4,21 @@ use super::{Preflight, Problems, disruption_budget, evaluate_fact, print_role};
 use crate::{
     decide::{run_choice::declared, safety::gates, steps::chart_partition},
     model::{
-        check::CheckId,
+        advice::next_step::NextStep,
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+            remark::{self, Remark},
+            waiver::Waiver,
+        },
         fact::Fact,
-        finding::{Finding, Verdict},
-        kube_node::KubeNode,
-        missing_flag::MissingFlag,
+        kube::{
+            kube_node::KubeNode,
+            workload::{UpdateStrategy, Workload},
+        },
         names::Pool,
-        next_step::NextStep,
-        remark::{self, Remark},
         survey::Permission,
-        waiver::Waiver,
-        workload::{UpdateStrategy, Workload},
     },
 };
 

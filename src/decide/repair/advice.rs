@@ -2,18 +2,19 @@
 
 use super::{View, held_back, joined, new_volume, receivers};
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     assessment::{Assessment, ProblemId, Role, Severity},
-    command::Command,
+    config::{
+        server_config::{SHAMIR, Server},
+        store::{Store, StoreKind},
+    },
     inventory::Inventory,
     names::{ClusterRef, PodName},
-    next_step::NextStep,
     observation::Observation,
-    record::RunRecord,
     repair::{
         Goal, Method, Repair, Report, Retained, SealKey, ServerRow, SetAside, Step, StepRow, Volume,
     },
-    server_config::{SHAMIR, Server},
-    store::{Store, StoreKind},
+    run::record::RunRecord,
 };
 
 /// A shell script that moves the current Raft files in `$1` to `$1/$2-replaced`, and moves the old

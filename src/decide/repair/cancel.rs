@@ -7,9 +7,9 @@ use crate::{
     decide::run_choice::Refusal,
     model::{
         assessment::ProblemId,
+        kube::workload::Workload,
         names::PodName,
         repair::{Goal, Repair, Request, Restart, Stage, Step},
-        workload::Workload,
     },
 };
 

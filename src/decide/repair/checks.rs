@@ -12,21 +12,24 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
-        chart_hold::{ALL_PODS, switch_to_on_delete},
         cluster::Cluster,
-        command::Command,
+        config::{
+            server_config::{SHAMIR, Server},
+            storage::Backing,
+            store::StoreKind,
+        },
         fact::Fact,
         image,
+        kube::{
+            chart_hold::{ALL_PODS, switch_to_on_delete},
+            workload::{Pod, UpdateStrategy, Workload},
+        },
         names::PodName,
-        next_step::NextStep,
         repair::{ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Volume},
-        server_config::{SHAMIR, Server},
-        storage::Backing,
-        store::StoreKind,
         survey::Login,
         version::Version,
-        workload::{Pod, UpdateStrategy, Workload},
     },
 };
 
@@ -158,7 +161,7 @@ pub(super) fn volume(pod: &PodName, view: &View) -> Result<Volume, Refusal> {
     })?;
     let now = running
         .as_ref()
-        .and_then(crate::model::server_config::ServerConfig::data_location);
+        .and_then(crate::model::config::server_config::ServerConfig::data_location);
     if let Some(now) = now.filter(|now| !now.is_same_as(&location)) {
         let why = format!("{pod} keeps its data in {now}, but its next pod would use {location}");
         return Err(Refusal::new(why).hint("Undo that change to the pod template or configuration"));

@@ -5,8 +5,8 @@ use super::View;
 use crate::{
     decide::{run_choice::Refusal, safety::pod_deletion::ClaimAtRisk},
     model::{
+        advice::next_step::NextStep,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
         repair::{Goal, Repair, Request, Volume},
     },
 };

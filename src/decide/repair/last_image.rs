@@ -7,7 +7,9 @@ use super::View;
 use crate::{
     decide::facts::pod_failure,
     model::{
-        image::is_mirror, names::PodName, template_revision::TemplateRevision, workload::Workload,
+        image::is_mirror,
+        kube::{template_revision::TemplateRevision, workload::Workload},
+        names::PodName,
     },
 };
 

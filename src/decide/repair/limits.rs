@@ -6,9 +6,9 @@ use super::View;
 use crate::{
     decide::run_choice::Refusal,
     model::{
-        command::Command,
+        advice::command::Command,
+        config::server_config::ServerConfig,
         repair::{FoundStore, Goal, Method, Request, Scan, Usage, Volume},
-        server_config::ServerConfig,
     },
 };
 

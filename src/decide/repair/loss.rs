@@ -13,8 +13,8 @@ use crate::{
     model::{
         assessment::ProblemId,
         names::{ClusterRef, PodName},
-        raft::quorum,
         repair::{ClaimState, Goal, Repair, Step},
+        server::raft::quorum,
     },
 };
 

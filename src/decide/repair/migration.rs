@@ -10,16 +10,17 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
-        command::Command,
+        config::{
+            server_config::Server,
+            store::{Store, StoreKind},
+        },
+        kube::workload::Workload,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
         repair::{Goal, Migration, Repair, Request, Stage, Step, Volume},
-        server_config::Server,
-        store::{Store, StoreKind},
         version::Version,
         version_data::VersionData,
-        workload::Workload,
     },
 };
 

@@ -56,18 +56,22 @@ use super::{
     observed::voters_from_logs::NAMES_MEMBER,
 };
 use crate::model::{
+    advice::next_step::NextStep,
     assessment::{Assessment, ProblemId},
+    config::server_config::{self, Server},
     fact::Fact,
     inventory::Inventory,
+    kube::{
+        template_revision::TemplateRevision,
+        workload::{Pod, Workload},
+    },
     names::PodName,
-    next_step::NextStep,
-    node::{Health, NodeView},
     observation::Observation,
-    raft::{Membership, Peer},
     repair::{Claim, CurrentMounts, Mounts, Scan, Volume},
-    server_config::{self, Server},
-    template_revision::TemplateRevision,
-    workload::{Pod, Workload},
+    server::{
+        node::{Health, NodeView},
+        raft::{Membership, Peer},
+    },
 };
 
 /// Everything that a repair observed in one poll of the cluster.

@@ -4,10 +4,9 @@ use super::{View, checks};
 use crate::{
     decide::run_choice::Refusal,
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
-        command::Command,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
         repair::{ClaimState, Goal, OldClaim, Repair, Request, Step, Volume},
     },
 };

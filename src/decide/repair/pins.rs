@@ -3,20 +3,19 @@
 use super::View;
 use crate::{
     decide::{
-        facts::storage_advice::Release,
-        facts::{members, pod_failure},
+        facts::{members, pod_failure, storage_advice::Release},
         run_choice::Refusal,
     },
     model::{
-        chart_hold::ALL_PODS,
-        command::Command,
+        advice::{command::Command, next_step::NextStep},
+        config::{server_config::Gap, storage::Backing},
         fact::Fact,
         image::{is_mirror, repository, tag},
-        next_step::NextStep,
+        kube::{
+            chart_hold::ALL_PODS,
+            workload::{Pod, UpdateStrategy, Workload},
+        },
         repair::{Goal, Pins, Repair, Stage, Step, Volume},
-        server_config::Gap,
-        storage::Backing,
-        workload::{Pod, UpdateStrategy, Workload},
     },
 };
 

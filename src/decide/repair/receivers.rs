@@ -8,12 +8,11 @@ use super::{View, checks, new_volume, pins, removal, temporary};
 use crate::{
     decide::{facts::absent_servers, run_choice::Refusal},
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
-        command::Command,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
-        raft::quorum,
         repair::{ClaimState, Goal, Repair, Request, Step, Volume},
+        server::raft::quorum,
     },
 };
 

@@ -5,9 +5,9 @@ use crate::{
     decide::facts::leadership,
     model::{
         assessment::Server,
+        kube::workload::Pod,
         names::PodName,
-        raft::{Membership, quorum},
-        workload::Pod,
+        server::raft::{Membership, quorum},
     },
 };
 

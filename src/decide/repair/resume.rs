@@ -8,9 +8,9 @@ use crate::{
     model::{
         assessment::ProblemId,
         cluster::Cluster,
+        kube::workload::Workload,
         names::PodName,
         repair::{Goal, Repair, Request, SealKey, Step},
-        workload::Workload,
     },
 };
 

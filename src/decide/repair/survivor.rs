@@ -9,10 +9,9 @@ use crate::{
         safety::irreversible,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
-        command::Command,
         names::{ClusterRef, PodName},
-        next_step::NextStep,
         repair::{Goal, Repair},
     },
 };

@@ -20,18 +20,20 @@ use crate::{
     },
     model::{
         cluster::OperationLock,
+        config::{
+            server_config::{Gap, ServerConfig},
+            setting::SealSetting,
+            storage::{Backing, Mount},
+        },
         evidence::Evidence,
-        node::{LeaderAnswer, UnsealKeys},
-        record::SnapshotRecord,
+        kube::workload::{ContainerState, UpdateStrategy},
         repair::{
             ClaimState, Contents, Goal, Marker, Method, MountIds, Repair, Request, SealKey,
             Snapshot, SnapshotMember, Step, Usage,
         },
-        server_config::{Gap, ServerConfig},
-        setting::SealSetting,
-        storage::{Backing, Mount},
+        run::record::SnapshotRecord,
+        server::node::{LeaderAnswer, UnsealKeys},
         survey::Login,
-        workload::{ContainerState, UpdateStrategy},
     },
 };
 

@@ -8,7 +8,7 @@ use crate::{
     model::{
         assessment::ProblemId,
         names::PodName,
-        raft::{Membership, Peer},
+        server::raft::{Membership, Peer},
     },
 };
 

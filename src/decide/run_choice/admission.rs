@@ -11,8 +11,11 @@ use super::{
 use crate::{
     decide::{facts::versions::is_one_way, safety::irreversible},
     model::{
-        assessment::NewerLeader, cluster::Cluster, intent::DriverChange, next_step::NextStep,
-        record::RunRecord, version::Version,
+        advice::next_step::NextStep,
+        assessment::NewerLeader,
+        cluster::Cluster,
+        run::{intent::DriverChange, record::RunRecord},
+        version::Version,
     },
 };
 

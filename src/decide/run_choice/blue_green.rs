@@ -13,13 +13,15 @@ use super::{
 use crate::{
     decide::diagnosis::{obstacles::obstacles, restore_path::Downgrade},
     model::{
-        blue_green::BlueGreenPhase,
-        blue_green_run::{BlueGreenRun, Until},
+        advice::command::Command,
+        blue_green::{
+            blue_green_run::{BlueGreenRun, Until},
+            revision::Revision,
+            status::BlueGreenPhase,
+        },
         cluster::Cluster,
-        command::Command,
         fact::Fact,
-        record::RunRecord,
-        revision::Revision,
+        run::record::RunRecord,
         version::Version,
     },
 };
@@ -322,7 +324,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::{example::Example, example_parts::blue_green_run},
-        model::blue_green::BlueGreenStatus,
+        model::blue_green::status::BlueGreenStatus,
     };
 
     #[test]

@@ -10,8 +10,10 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        chart_hold::ALL_PODS, command::Command, intent::DriverChange, next_step::NextStep,
-        node::NodeView, record::RunRecord,
+        advice::{command::Command, next_step::NextStep},
+        kube::chart_hold::ALL_PODS,
+        run::{intent::DriverChange, record::RunRecord},
+        server::node::NodeView,
     },
 };
 

@@ -4,8 +4,10 @@ use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
 use crate::{
     decide::facts::versions::is_one_way,
     model::{
-        check::CheckId, next_step::NextStep, pause::PauseRequest, record::RunRecord,
-        version::Version, waiver::Waiver,
+        advice::next_step::NextStep,
+        check::{CheckId, waiver::Waiver},
+        run::{pause::PauseRequest, record::RunRecord},
+        version::Version,
     },
 };
 

@@ -11,14 +11,13 @@ use crate::{
         safety::gates,
     },
     model::{
-        command::Command,
+        advice::command::Command,
+        config::pending_change::PendingChange,
         evidence::{Evidence, VolumeVersion},
-        intent::DriverChange,
+        kube::workload::{Pod, Workload},
         names::PodName,
-        pending_change::PendingChange,
-        record::RunRecord,
+        run::{intent::DriverChange, record::RunRecord},
         version::Version,
-        workload::{Pod, Workload},
     },
 };
 

@@ -4,14 +4,14 @@ use super::target_image::swap_tag;
 use crate::{
     decide::facts::{image_version, versions::is},
     model::{
+        advice::command::Command,
         cluster::Cluster,
-        command::Command,
         fact::Fact,
         image::{repository, tag},
-        node::NodeView,
+        kube::workload::{Pod, Workload},
         observation::Observation,
+        server::node::NodeView,
         version::Version,
-        workload::{Pod, Workload},
     },
 };
 

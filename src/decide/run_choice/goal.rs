@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use crate::model::{blue_green_run::Until, intent::DriverChange, version::Version};
+use crate::model::{
+    blue_green::blue_green_run::Until, run::intent::DriverChange, version::Version,
+};
 
 /// The goal that the user's command specifies.
 #[derive(Debug, Clone)]

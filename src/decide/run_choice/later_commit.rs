@@ -2,10 +2,12 @@
 
 use super::policy::Policy;
 use crate::model::{
-    halt::{Halt, HaltReason},
+    config::server_config::{Server, config_written_at},
     observation::Observation,
-    record::RunRecord,
-    server_config::{Server, config_written_at},
+    run::{
+        halt::{Halt, HaltReason},
+        record::RunRecord,
+    },
 };
 
 /// Whether the cluster has been neither recreated nor scaled since the run started.

@@ -47,8 +47,11 @@ use super::{
     facts::{storage_advice, storage_type},
 };
 use crate::model::{
-    command::Command, fact::Fact, intent::DriverChange, next_step::NextStep, platform::Platform,
-    record::RunRecord, store::StoreKind,
+    advice::{command::Command, next_step::NextStep},
+    config::store::StoreKind,
+    fact::Fact,
+    platform::Platform,
+    run::{intent::DriverChange, record::RunRecord},
 };
 
 /// Chooses the run for `goal`, based on the cluster's state.

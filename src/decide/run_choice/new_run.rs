@@ -10,13 +10,14 @@ use super::{
 use crate::{
     decide::{facts::image_version, operator::at_rest::at_rest_with},
     model::{
+        advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
-        command::Command,
         image::repository,
-        intent::Order,
-        next_step::NextStep,
         observation::Observation,
-        record::{PinnedTarget, RunRecord},
+        run::{
+            intent::Order,
+            record::{PinnedTarget, RunRecord},
+        },
         version::Version,
     },
 };

@@ -5,7 +5,7 @@ use super::{
     unattended,
     work::{Aim, Facts, Purpose, Refused, Run, Work},
 };
-use crate::model::intent::DriverChange;
+use crate::model::run::intent::DriverChange;
 
 pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused> {
     let beginning = &facts.beginning;

@@ -8,8 +8,9 @@ use super::{
 use crate::{
     decide::facts::versions::is_reversible,
     model::{
-        check::CheckId, cluster::Cluster, command::Command, image, pause::PauseRequest,
-        pending_spec::PendingSpec, version::Version, version_data::VersionData,
+        advice::command::Command, check::CheckId, cluster::Cluster,
+        config::pending_spec::PendingSpec, image, run::pause::PauseRequest, version::Version,
+        version_data::VersionData,
     },
 };
 
@@ -170,7 +171,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::{Example, image},
-        model::intent::Order,
+        model::run::intent::Order,
     };
 
     fn paused(mut cluster: Cluster) -> Cluster {

@@ -7,10 +7,10 @@ use super::{
 use crate::{
     decide::facts::{leadership, pod_failure},
     model::{
-        pending_change::{Doubt, Pending, PendingChange},
-        record::RunRecord,
+        config::pending_change::{Doubt, Pending, PendingChange},
+        kube::workload::Workload,
+        run::record::RunRecord,
         version::Version,
-        workload::Workload,
     },
 };
 

@@ -1,6 +1,6 @@
 //! Who consents to a command's work. The flags are read once, into this.
 
-use crate::model::pause::PauseRequest;
+use crate::model::run::pause::PauseRequest;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Policy {

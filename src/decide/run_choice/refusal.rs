@@ -2,11 +2,13 @@
 
 use crate::decide::diagnosis::restore_path;
 use crate::model::{
+    advice::{
+        command::Command,
+        next_step::{self, NextStep},
+    },
     cluster::Cluster,
-    command::Command,
     names::ClusterRef,
-    next_step::{self, NextStep},
-    record::RunRecord,
+    run::record::RunRecord,
     version::Version,
 };
 

@@ -7,14 +7,14 @@ use super::{
 };
 use crate::decide::facts::versions::is;
 use crate::model::{
+    advice::next_step::NextStep,
     cluster::Cluster,
+    kube::workload::{Pod, Workload},
     names::{ClusterRef, Pool},
-    next_step::NextStep,
-    node::NodeView,
     observation::Observation,
-    record::RunRecord,
+    run::record::RunRecord,
+    server::node::NodeView,
     version::Version,
-    workload::{Pod, Workload},
 };
 
 /// Refuses `--restart` while an upgrade is unfinished.
@@ -163,7 +163,7 @@ mod tests {
     #[test]
     fn a_restart_is_refused_during_an_unfinished_operator_upgrade() {
         let mut world = Example::three("2.7.2");
-        let mut other = Example::under_way("2.6.2", crate::model::intent::Order::LeaderLast);
+        let mut other = Example::under_way("2.6.2", crate::model::run::intent::Order::LeaderLast);
         world.cluster().status.upgrade = other.cluster().status.upgrade.take();
         let refusal = new_record(&world).expect_err("a refusal");
         assert!(refusal.message.contains("is unfinished"), "{refusal:?}");

@@ -3,7 +3,10 @@
 use super::{new_run::Beginning, target_image::derive_from_current};
 use crate::{
     decide::{facts::leadership, operator::rendering, safety::irreversible},
-    model::{names::PodName, node::NodeView, record::RunRecord, version::Version, waiver::Waiver},
+    model::{
+        check::waiver::Waiver, names::PodName, run::record::RunRecord, server::node::NodeView,
+        version::Version,
+    },
 };
 
 /// Retargets a rollback to `version`, the version that it was rolling back from. Returns `None` if

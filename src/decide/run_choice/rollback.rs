@@ -2,7 +2,7 @@
 
 use crate::{
     decide::operator::rendering,
-    model::{cluster::Cluster, record::RunRecord},
+    model::{cluster::Cluster, run::record::RunRecord},
 };
 
 /// The rollback of a rolling upgrade.

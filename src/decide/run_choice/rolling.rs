@@ -1,6 +1,6 @@
 //! Chooses the rolling upgrade: a new one, or the unfinished one.
 
-use crate::model::{node::NodeView, record::RunRecord, version::Version};
+use crate::model::{run::record::RunRecord, server::node::NodeView, version::Version};
 
 use super::{
     choice::RunChoice,

@@ -11,11 +11,11 @@ use super::{
 use crate::{
     decide::facts::start_steps_done::has_set_its_image,
     model::{
-        command::Command,
+        advice::command::Command,
+        kube::workload::Workload,
         names::ClusterRef,
-        record::{RunRecord, TemplateImage},
+        run::record::{RunRecord, TemplateImage},
         version::Version,
-        workload::Workload,
     },
 };
 

@@ -17,12 +17,14 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        blue_green::BlueGreenPhase,
-        blue_green_run::{BlueGreenRun, Until},
-        command::Command,
-        node::NodeView,
-        record::RunRecord,
-        revision::Revision,
+        advice::command::Command,
+        blue_green::{
+            blue_green_run::{BlueGreenRun, Until},
+            revision::Revision,
+            status::BlueGreenPhase,
+        },
+        run::record::RunRecord,
+        server::node::NodeView,
         version::Version,
     },
 };

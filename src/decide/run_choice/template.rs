@@ -11,11 +11,11 @@ use crate::{
         safety::irreversible,
     },
     model::{
-        command::Command,
+        advice::command::Command,
         fact::Fact,
-        record::{PinnedTarget, RunRecord, TemplateImage},
+        kube::workload::{Pod, Workload},
+        run::record::{PinnedTarget, RunRecord, TemplateImage},
         version::Version,
-        workload::{Pod, Workload},
     },
 };
 

@@ -18,9 +18,7 @@ use crate::{
     model::{
         cluster::{Cluster, OperationLock},
         fact::Fact,
-        intent::DriverChange,
-        record::RunRecord,
-        upgrade_line::UpgradeLine,
+        run::{intent::DriverChange, record::RunRecord, upgrade_line::UpgradeLine},
     },
 };
 

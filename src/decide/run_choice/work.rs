@@ -6,14 +6,15 @@ use super::{
     Beginning, Goal, Refusal, RunChoice, choose_on_any_storage, pause_to_end, policy::Policy,
 };
 use crate::model::{
-    checked_input::CheckedInput,
+    check::waiver::Waiver,
+    config::{checked_input::CheckedInput, pending_change::LabelChanges},
     evidence::Evidence,
-    intent::DriverChange,
     names::{PodName, PodRef},
-    pause::PauseRequest,
-    pending_change::LabelChanges,
-    record::{RunRecord, SnapshotRecord},
-    waiver::Waiver,
+    run::{
+        intent::DriverChange,
+        pause::PauseRequest,
+        record::{RunRecord, SnapshotRecord},
+    },
 };
 
 /// What a command asks for.

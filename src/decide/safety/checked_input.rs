@@ -5,11 +5,13 @@ use super::gates;
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
-        action::Action,
-        checked_input::{CheckedInput, Source},
-        halt::{Halt, HaltReason},
+        config::checked_input::{CheckedInput, Source},
         observation::Observation,
-        record::RunRecord,
+        run::{
+            action::Action,
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
 };
 

@@ -9,10 +9,12 @@ use crate::{
     },
     model::{
         cluster_health::{ClusterHealth, REMOVED},
-        node::NodeView,
+        kube::workload::Pod,
         observation::Observation,
-        raft::{Membership, quorum},
-        workload::Pod,
+        server::{
+            node::NodeView,
+            raft::{Membership, quorum},
+        },
     },
 };
 

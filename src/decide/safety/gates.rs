@@ -14,14 +14,15 @@ use crate::{
         observed::{catch_up_progress::CatchUp, history::History},
     },
     model::{
-        blocker::Blocker,
         explanation::Cause,
         fact::Fact,
+        kube::{
+            warning::Warning,
+            workload::{Pod, Workload},
+        },
         names::{PodName, Pool},
         observation::Observation,
-        record::RunRecord,
-        warning::Warning,
-        workload::{Pod, Workload},
+        run::{blocker::Blocker, record::RunRecord},
     },
 };
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 use crate::{
     decide::{facts::leadership, world::World},
     model::{
-        blocker::Blocker, blocker_text::WRITE_LOOP, command::Command, next_step::NextStep,
+        advice::{command::Command, next_step::NextStep},
         observation::Observation,
+        run::{blocker::Blocker, blocker_text::WRITE_LOOP},
     },
 };
 

@@ -11,14 +11,16 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        halt::{Halt, HaltReason},
-        node::NodeView,
+        kube::workload::Pod,
         observation::Observation,
-        record::RunRecord,
+        run::{
+            action::Action,
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
+        server::node::NodeView,
         version::Version,
         version_data::VersionData,
-        workload::Pod,
     },
 };
 
@@ -277,7 +279,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::{action::ReleaseBy, fact::Fact, names::Pool},
+        model::{fact::Fact, names::Pool, run::action::ReleaseBy},
     };
 
     fn opens_by(world: &Example, step_down: bool, ordinal: usize) -> bool {

@@ -15,19 +15,20 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
-        check::CheckId,
-        evidence_line::EvidenceLine,
+        advice::evidence_line::EvidenceLine,
+        check::{CheckId, waiver::Waiver},
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::{Pod, Workload},
         log_cause::LogCause,
         names::{PodName, PodRef},
         observation::Observation,
-        record::RunRecord,
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
         version::Version,
-        waiver::Waiver,
-        workload::{Pod, Workload},
     },
 };
 

@@ -4,11 +4,11 @@ use super::{gates, quorum};
 use crate::{
     decide::{facts::absence, world::World},
     model::{
-        halt::Halt,
+        kube::workload::Pod,
         names::PodName,
         observation::Observation,
-        raft::{self, Membership},
-        workload::Pod,
+        run::halt::Halt,
+        server::raft::{self, Membership},
     },
 };
 
@@ -101,7 +101,10 @@ mod tests {
     use crate::{
         decide::example::Example,
         model::{
-            fact::Fact, halt::HaltReason, intent::Order, raft::Peer, workload::ContainerState,
+            fact::Fact,
+            kube::workload::ContainerState,
+            run::{halt::HaltReason, intent::Order},
+            server::raft::Peer,
         },
     };
 

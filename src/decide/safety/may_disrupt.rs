@@ -1,9 +1,9 @@
 //! Checks whether it is safe to remove a pod or move leadership now.
 
 use crate::model::{
-    blocker::Blocker,
+    kube::workload::Workload,
     names::{PodName, Pool},
-    workload::Workload,
+    run::blocker::Blocker,
 };
 
 use super::{gates, quorum};

@@ -15,15 +15,15 @@ use crate::{
         world::World,
     },
     model::{
-        backends::{Backend, Backends, MountState},
-        check::CheckId,
-        evidence_line::EvidenceLine,
-        halt::{Halt, HaltReason},
+        advice::{evidence_line::EvidenceLine, next_step::NextStep},
+        check::{CheckId, waiver::Waiver},
+        kube::workload::Pod,
         names::PodName,
-        next_step::NextStep,
-        record::RunRecord,
-        waiver::Waiver,
-        workload::Pod,
+        run::{
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
+        server::backends::{Backend, Backends, MountState},
     },
 };
 

@@ -8,8 +8,8 @@ use std::slice;
 use crate::{
     decide::observed::{history::History, voters_from_logs},
     model::{
-        blocker::Blocker, names::PodName, observation::Observation, raft::Identity,
-        sanitize::sanitized, workload::Pod,
+        kube::workload::Pod, names::PodName, observation::Observation, run::blocker::Blocker,
+        server::raft::Identity, text::sanitize::sanitized,
     },
 };
 

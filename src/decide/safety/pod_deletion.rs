@@ -4,16 +4,18 @@
 use std::time::Duration;
 
 use crate::model::{
-    action::{Action, Hold, ReleaseBy},
-    check::CheckId,
-    claim::MountedClaim,
-    command::Command,
+    advice::{command::Command, next_step::NextStep},
+    check::{CheckId, waiver::Waiver},
+    kube::{
+        claim::MountedClaim,
+        workload::{Pod, Workload},
+    },
     names::{ClusterRef, PodName, Pool},
-    next_step::NextStep,
     observation::Observation,
-    record::RunRecord,
-    waiver::Waiver,
-    workload::{Pod, Workload},
+    run::{
+        action::{Action, Hold, ReleaseBy},
+        record::RunRecord,
+    },
 };
 
 /// The pods that one request deletes, or makes Kubernetes or the operator delete.
@@ -211,7 +213,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::{claim::FoundClaim, workload::UpdateStrategy},
+        model::kube::{claim::FoundClaim, workload::UpdateStrategy},
     };
 
     const fn seconds(count: u64) -> Duration {

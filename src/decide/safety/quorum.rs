@@ -10,14 +10,16 @@ use crate::{
         world::World,
     },
     model::{
-        blocker::Blocker,
+        advice::next_step::NextStep,
         fact::Fact,
+        kube::workload::Workload,
         names::PodName,
-        next_step::NextStep,
-        node::NodeView,
         observation::Observation,
-        raft::{self, Membership},
-        workload::Workload,
+        run::blocker::Blocker,
+        server::{
+            node::NodeView,
+            raft::{self, Membership},
+        },
     },
 };
 

@@ -4,19 +4,24 @@ use super::{gates, verification};
 use crate::{
     decide::{Decision, world::World},
     model::{
-        action::{Action, Hold},
-        change::Aspect,
-        check::CheckId,
-        command::Command,
-        finding::{Finding, Verdict},
+        advice::{command::Command, next_step::NextStep},
+        check::{
+            CheckId,
+            finding::{Finding, Verdict},
+            remark::{self, Remark},
+            waiver::Waiver,
+        },
+        config::change::Aspect,
+        kube::{
+            probe::Target,
+            replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
+            workload::Workload,
+        },
         names::{PodName, Pool},
-        next_step::NextStep,
-        probe::Target,
-        record::RunRecord,
-        remark::{self, Remark},
-        replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
-        waiver::Waiver,
-        workload::Workload,
+        run::{
+            action::{Action, Hold},
+            record::RunRecord,
+        },
     },
 };
 

@@ -11,15 +11,11 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        check::CheckId,
-        finding::Finding,
-        halt_cause::HaltCause,
-        node::NodeView,
+        check::{CheckId, finding::Finding, waiver::Waiver},
+        kube::workload::{ContainerState, Pod},
         observation::Observation,
-        record::RunRecord,
-        waiver::Waiver,
-        workload::{ContainerState, Pod},
+        run::{action::Action, halt_cause::HaltCause, record::RunRecord},
+        server::node::NodeView,
     },
 };
 

@@ -3,16 +3,16 @@
 use crate::{
     decide::{facts::leadership, observed::history::History, world::World},
     model::{
-        blocker::Blocker,
-        check::CheckId,
+        blue_green::revision::Revision,
+        check::{CheckId, waiver::Waiver},
         fact::Fact,
+        kube::{
+            service::{ACTIVE_LABEL, Service, TrackedService},
+            workload::Pod,
+        },
         names::Pool,
         observation::Observation,
-        record::RunRecord,
-        revision::Revision,
-        service::{ACTIVE_LABEL, Service, TrackedService},
-        waiver::Waiver,
-        workload::Pod,
+        run::{blocker::Blocker, record::RunRecord},
     },
 };
 

@@ -8,10 +8,10 @@ use super::{gates, replacement, verification};
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
-        halt::{Halt, HaltReason},
+        kube::workload::{LastExit, Pod, Workload},
         names::PodName,
-        node::NodeView,
-        workload::{LastExit, Pod, Workload},
+        run::halt::{Halt, HaltReason},
+        server::node::NodeView,
     },
 };
 

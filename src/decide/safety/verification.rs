@@ -7,14 +7,15 @@ use super::{gates, irreversible};
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
-        action::{Action, Hold, MemberChange},
-        blue_green::BlueGreenPhase,
-        blue_green_run::Until,
+        blue_green::{blue_green_run::Until, status::BlueGreenPhase},
+        kube::workload::{Pod, Workload},
         names::Pool,
-        plan::{Plan, PlanStep},
-        record::RunRecord,
-        verification::{VerifyContext, VerifyPhase, VerifyPoint},
-        workload::{Pod, Workload},
+        run::{
+            action::{Action, Hold, MemberChange},
+            plan::{Plan, PlanStep},
+            record::RunRecord,
+            verification::{VerifyContext, VerifyPhase, VerifyPoint},
+        },
     },
 };
 

@@ -6,7 +6,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        run::halt::{Halt, HaltReason},
     },
 };
 

@@ -11,15 +11,18 @@
 use crate::{
     decide::{Decision, world::World},
     model::{
-        action::{Action, Hold, ReleaseBy},
-        chart_hold::ALL_PODS,
-        check::CheckId,
-        halt::{Halt, HaltReason},
+        check::{CheckId, waiver::Waiver},
+        kube::{
+            chart_hold::ALL_PODS,
+            workload::{Pod, Workload},
+        },
         names::Pool,
         observation::Observation,
-        record::{RunRecord, TemplateImage},
-        waiver::Waiver,
-        workload::{Pod, Workload},
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            halt::{Halt, HaltReason},
+            record::{RunRecord, TemplateImage},
+        },
     },
 };
 

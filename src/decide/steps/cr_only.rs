@@ -13,14 +13,16 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::{Pod, Workload},
         names::Pool,
         observation::Observation,
-        workload::{Pod, Workload},
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
     },
 };
 

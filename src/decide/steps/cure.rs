@@ -10,13 +10,15 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, ReleaseBy},
-        blocker::Blocker,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::{Pod, Workload},
         names::{PodName, Pool},
-        node::NodeView,
-        workload::{Pod, Workload},
+        run::{
+            action::{Action, ReleaseBy},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
+        server::node::NodeView,
     },
 };
 

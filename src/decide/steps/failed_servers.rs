@@ -14,10 +14,10 @@ use crate::{
         world::World,
     },
     model::{
-        halt::{Halt, HaltReason},
+        kube::workload::{ContainerState, Pod, Workload},
         names::Pool,
-        node::NodeView,
-        workload::{ContainerState, Pod, Workload},
+        run::halt::{Halt, HaltReason},
+        server::node::NodeView,
     },
 };
 
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::{action::Action, intent::Order},
+        model::run::{action::Action, intent::Order},
     };
 
     const AUDIT: &str =

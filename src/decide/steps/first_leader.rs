@@ -15,12 +15,14 @@ use crate::{
         world::World,
     },
     model::{
-        blocker::Blocker,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::{Pod, Workload},
         names::Pool,
-        record::RunRecord,
-        workload::{Pod, Workload},
+        run::{
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
 };
 

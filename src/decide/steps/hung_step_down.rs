@@ -19,15 +19,12 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         fact::Fact,
-        intent::DriverChange,
+        kube::workload::{ContainerState, Pod, Workload},
         names::Pool,
         observation::Observation,
-        raft,
-        record::RunRecord,
-        workload::{ContainerState, Pod, Workload},
+        run::{action::Action, blocker::Blocker, intent::DriverChange, record::RunRecord},
+        server::raft,
     },
 };
 

@@ -22,16 +22,18 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, Hold, ReleaseBy},
-        blocker::Blocker,
         fact::Fact,
-        halt::{Halt, HaltReason},
-        intent::Order,
+        kube::workload::{ContainerState, Pod, UpdateStrategy, Workload},
         names::{PodName, Pool},
-        node::NodeView,
         observation::Observation,
-        record::RunRecord,
-        workload::{ContainerState, Pod, UpdateStrategy, Workload},
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            intent::Order,
+            record::RunRecord,
+        },
+        server::node::NodeView,
     },
 };
 

@@ -17,13 +17,11 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        intent::DriverChange,
+        check::waiver::Waiver,
+        kube::workload::{Pod, Workload},
         names::Pool,
-        record::RunRecord,
+        run::{action::Action, intent::DriverChange, record::RunRecord},
         version::Version,
-        waiver::Waiver,
-        workload::{Pod, Workload},
     },
 };
 

@@ -4,10 +4,12 @@ use super::chart_partition;
 use crate::{
     decide::facts::{leadership, members},
     model::{
-        action::{Action, Hold, ReleaseBy},
-        intent::{Order, OrderChoice},
-        record::RunRecord,
-        run_kind::RunKind,
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            intent::{Order, OrderChoice},
+            record::RunRecord,
+            run_kind::RunKind,
+        },
         survey::{DryRun, Survey},
     },
 };

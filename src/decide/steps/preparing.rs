@@ -12,7 +12,10 @@ use crate::{
         safety::{gates, irreversible},
         world::World,
     },
-    model::{action::Action, cluster::Cluster, intent::Order},
+    model::{
+        cluster::Cluster,
+        run::{action::Action, intent::Order},
+    },
 };
 
 /// The next preparatory step: take the snapshot, move leadership to ordinal 0 for reverse-ordinal

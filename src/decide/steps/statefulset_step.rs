@@ -18,12 +18,14 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, Hold},
-        blocker::Blocker,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::{UpdateStrategy, Workload},
         names::{PodName, Pool},
-        workload::{UpdateStrategy, Workload},
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
     },
 };
 

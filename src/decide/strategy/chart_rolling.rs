@@ -13,14 +13,16 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::Workload,
         names::{PodName, Pool},
-        record::TemplateImage,
-        workload::Workload,
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            record::TemplateImage,
+        },
     },
 };
 

@@ -13,11 +13,13 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
-        record::RunRecord,
+        run::{
+            action::Action,
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
 };
 

@@ -6,7 +6,7 @@ mod operator_rolling;
 pub mod safe_point;
 
 use super::{Decision, blue_green, waiting::timeouts, world::World};
-use crate::model::{fact::Fact, run_kind::RunKind};
+use crate::model::{fact::Fact, run::run_kind::RunKind};
 
 /// The next step of a run. Each call applies the same rules to the current observation, so no step
 /// counter is stored and a run can resume at any point.

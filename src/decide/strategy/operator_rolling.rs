@@ -12,7 +12,11 @@ use crate::{
         steps::{no_old_leader, preparing::prepare, statefulset_step},
         world::World,
     },
-    model::{action::Action, cluster::Cluster, intent::DriverChange, names::Pool},
+    model::{
+        cluster::Cluster,
+        names::Pool,
+        run::{action::Action, intent::DriverChange},
+    },
 };
 
 /// The next step, once the operator is paused.

@@ -7,7 +7,7 @@ use crate::{
         blue_green, facts::leadership, observed::history::History,
         operator::operation_lock::is_only_locked, safety::gates, world::World,
     },
-    model::{names::Pool, observation::Observation, record::RunRecord, workload::Pod},
+    model::{kube::workload::Pod, names::Pool, observation::Observation, run::record::RunRecord},
 };
 
 /// Returns true if the run may stop now. It may not stop in any of these cases:
@@ -100,7 +100,11 @@ fn waits_for_keys(pod: &Pod, observed: &Observation) -> bool {
 mod tests {
     use super::*;
     use crate::decide::example::Example;
-    use crate::model::{action::Action, fact::Fact, intent::Order, node::UnsealKeys};
+    use crate::model::{
+        fact::Fact,
+        run::{action::Action, intent::Order},
+        server::node::UnsealKeys,
+    };
 
     fn safe(world: &Example, one_way: bool) -> bool {
         safe_point(&world.run, &world.observed, &world.history, one_way)

@@ -9,10 +9,12 @@ use super::{
 use crate::{
     decide::{Decision, example::Example, observed::history::Refusal},
     model::{
-        blocker::Blocker,
-        budget::DisruptionBudget,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::budget::DisruptionBudget,
+        run::{
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
     },
 };
 
@@ -89,7 +91,7 @@ fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_remedy() {
         conflict: false,
     });
     let mut starting = world.clone();
-    starting.voters_mut().pods[0].container = crate::model::workload::ContainerState::Absent;
+    starting.voters_mut().pods[0].container = crate::model::kube::workload::ContainerState::Absent;
     assert_eq!(codes(&starting.decide()), ["EvictionRefused"]);
 
     let halt = halted(&mut world);

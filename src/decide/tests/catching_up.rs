@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use crate::decide::{Decision, example::Example};
 use crate::model::{
-    blocker::Blocker, fact::Fact, halt::HaltReason, intent::Order, node::LeaderAnswer,
+    fact::Fact,
+    run::{blocker::Blocker, halt::HaltReason, intent::Order},
+    server::node::LeaderAnswer,
 };
 
 /// Receiving a large database can take longer than any fixed timeout (vault#11983), so the timeout

@@ -10,13 +10,15 @@ use crate::{
         run_choice::{Goal, RunChoice},
     },
     model::{
-        action::{Action, Hold},
         fact::Fact,
-        halt::HaltReason,
-        intent::{DriverChange, Order},
+        kube::workload::UpdateStrategy,
         names::Pool,
-        pause::PauseRequest,
-        workload::UpdateStrategy,
+        run::{
+            action::{Action, Hold},
+            halt::HaltReason,
+            intent::{DriverChange, Order},
+            pause::PauseRequest,
+        },
     },
 };
 

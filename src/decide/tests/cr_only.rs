@@ -5,11 +5,13 @@ use super::codes;
 use crate::{
     decide::{Decision, example::Example, steps::cr_only::refused},
     model::{
-        action::Action,
         cluster::OperationLock,
         fact::Fact,
-        intent::{DriverChange, Order},
-        upgrade_line::UpgradeLine,
+        run::{
+            action::Action,
+            intent::{DriverChange, Order},
+            upgrade_line::UpgradeLine,
+        },
     },
 };
 

@@ -7,12 +7,10 @@ use crate::{
         safety::gates::{missing, on_target, settled_leader, trouble, version_trouble},
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         fact::Fact,
-        intent::Order,
+        kube::warning::Warning,
         names::{PodName, Pool},
-        warning::Warning,
+        run::{action::Action, blocker::Blocker, intent::Order},
     },
 };
 use std::time::Duration;

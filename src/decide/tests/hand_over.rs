@@ -6,10 +6,12 @@ use crate::decide::{
     example::{Example, image},
 };
 use crate::model::{
-    action::{Action, Hold},
     fact::Fact,
-    intent::{DriverChange, Order},
-    workload::UpdateStrategy,
+    kube::workload::UpdateStrategy,
+    run::{
+        action::{Action, Hold},
+        intent::{DriverChange, Order},
+    },
 };
 
 /// A run to hand over: one of three pods is upgraded, and the partition holds back the others.

@@ -10,12 +10,11 @@ use crate::{
         safety::gates,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         cluster::OperationLock,
         fact::Fact,
+        kube::workload::Workload,
         names::{PodName, PodRef},
-        workload::Workload,
+        run::{action::Action, blocker::Blocker},
     },
 };
 

@@ -11,12 +11,14 @@ use crate::{
         operator::{rollout_hold, safe_to_unpause},
     },
     model::{
-        action::{Action, Hold, ReleaseBy},
         fact::Fact,
-        halt::HaltReason,
-        intent::Order,
+        kube::workload::{ContainerState, UpdateStrategy},
         names::Pool,
-        workload::{ContainerState, UpdateStrategy},
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            halt::HaltReason,
+            intent::Order,
+        },
     },
 };
 

@@ -1,7 +1,11 @@
 //! Tests with an image that an admission webhook rewrites.
 
 use crate::decide::{Decision, example::Example};
-use crate::model::{action::Action, fact::Fact, halt::HaltReason, intent::Order, names::Pool};
+use crate::model::{
+    fact::Fact,
+    names::Pool,
+    run::{action::Action, halt::HaltReason, intent::Order},
+};
 
 const PINNED: &str = "mirror.example/openbao:2.7.2@sha256:0123";
 

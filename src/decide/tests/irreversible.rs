@@ -9,7 +9,10 @@ use crate::{
         run_choice::{Goal, RunChoice},
         safety::irreversible,
     },
-    model::{action::Action, fact::Fact, halt::HaltReason, intent::Order},
+    model::{
+        fact::Fact,
+        run::{action::Action, halt::HaltReason, intent::Order},
+    },
 };
 
 /// A rollback to 2.6.2 after `prod-2` was upgraded. The spec and status name 2.6.2, and the pod

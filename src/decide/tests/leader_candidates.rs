@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use super::*;
 use crate::model::{
-    halt::{Halt, HaltReason},
     names::PodName,
+    run::halt::{Halt, HaltReason},
     version::Version,
 };
 

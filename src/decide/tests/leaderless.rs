@@ -6,7 +6,9 @@ use crate::decide::{
     example::{Example, image},
 };
 use crate::model::{
-    action::ReleaseBy, blocker::Blocker, fact::Fact, intent::Order, workload::ContainerState,
+    fact::Fact,
+    kube::workload::ContainerState,
+    run::{action::ReleaseBy, blocker::Blocker, intent::Order},
 };
 
 #[test]

@@ -37,14 +37,16 @@ use super::{Decision, example::Example};
 use crate::{
     decide::diagnosis::{advice::Halted, halt_cause::Diagnosis},
     model::{
-        action::{Action, Hold, ReleaseBy},
-        blocker::Blocker,
+        advice::next_step,
         fact::Fact,
-        halt::Halt,
-        intent::Order,
+        kube::workload::{ContainerState, UpdateStrategy},
         names::Pool,
-        next_step,
-        workload::{ContainerState, UpdateStrategy},
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            blocker::Blocker,
+            halt::Halt,
+            intent::Order,
+        },
     },
 };
 

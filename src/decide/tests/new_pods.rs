@@ -9,14 +9,12 @@ use crate::{
         safety::{cluster_health::cluster_health, node_id, services},
     },
     model::{
-        action::Action,
+        check::waiver::Waiver,
         fact::Fact,
-        halt::HaltReason,
-        intent::Order,
+        kube::service::{ACTIVE_LABEL, Service},
         names::PodName,
-        raft::Membership,
-        service::{ACTIVE_LABEL, Service},
-        waiver::Waiver,
+        run::{action::Action, halt::HaltReason, intent::Order},
+        server::raft::Membership,
     },
 };
 

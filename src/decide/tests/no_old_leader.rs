@@ -3,7 +3,7 @@
 use super::*;
 use crate::{
     decide::steps::no_old_leader::{self, needs_logs},
-    model::{halt::HaltReason, waiver::Waiver},
+    model::{check::waiver::Waiver, run::halt::HaltReason},
 };
 
 const CAUSE: &str = "2026-11-24T10:00:00.000Z [ERROR] core: post-unseal setup failed: \

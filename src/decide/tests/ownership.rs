@@ -13,13 +13,15 @@ use crate::{
         world::World,
     },
     model::{
-        action::Action,
-        blocker::Blocker,
         cluster::{Condition, OperationLock},
         fact::Fact,
-        halt::HaltReason,
-        intent::{DriverChange, Order},
-        pause::PauseRequest,
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::HaltReason,
+            intent::{DriverChange, Order},
+            pause::PauseRequest,
+        },
     },
 };
 

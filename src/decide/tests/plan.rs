@@ -8,11 +8,9 @@ use crate::{
     },
     model::{
         fact::Fact,
-        intent::Order,
+        kube::workload::Workload,
         names::{PodName, Pool},
-        plan::Plan,
-        record::SnapshotRecord,
-        workload::Workload,
+        run::{intent::Order, plan::Plan, record::SnapshotRecord},
     },
 };
 

@@ -8,7 +8,9 @@ use crate::decide::{
     example::{Example, image, start},
 };
 use crate::model::{
-    action::Action, fact::Fact, intent::Order, record::SnapshotRecord, workload::UpdateStrategy,
+    fact::Fact,
+    kube::workload::UpdateStrategy,
+    run::{action::Action, intent::Order, record::SnapshotRecord},
 };
 
 /// A run that owns the cluster and has not yet written its target to the spec.

@@ -9,7 +9,10 @@ use crate::{
         example::{Example, image},
         operator::published_progress::{progress, publish},
     },
-    model::{action::Action, blocker::Blocker, fact::Fact, intent::Order},
+    model::{
+        fact::Fact,
+        run::{action::Action, blocker::Blocker, intent::Order},
+    },
 };
 
 /// A run that has replaced one voter and has not yet written that to the status.

@@ -6,14 +6,12 @@ use super::codes;
 use crate::{
     decide::{Decision, example::Example, safety::quorum, steps::next_pod},
     model::{
-        action::Action,
+        advice::next_step,
         fact::Fact,
-        halt::HaltReason,
-        intent::Order,
+        kube::workload::UpdateStrategy,
         names::{PodName, Pool},
-        next_step,
-        raft::{Autopilot, Membership, Peer},
-        workload::UpdateStrategy,
+        run::{action::Action, halt::HaltReason, intent::Order},
+        server::raft::{Autopilot, Membership, Peer},
     },
 };
 

@@ -13,12 +13,14 @@ use crate::{
         strategy::safe_point::safe_point,
     },
     model::{
-        action::{Action, Hold, ReleaseBy},
+        blue_green::revision::Revision,
         fact::Fact,
-        intent::Order,
+        kube::workload::{UpdateStrategy, Workload},
         names::{PodName, Pool},
-        revision::Revision,
-        workload::{UpdateStrategy, Workload},
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            intent::Order,
+        },
     },
 };
 

@@ -10,13 +10,15 @@ use crate::{
         observed::history::{Refusal, StepDown},
     },
     model::{
-        action::{Action, Hold, ReleaseBy},
-        blocker::Blocker,
         fact::Fact,
-        halt::HaltReason,
-        intent::Order,
+        kube::workload::UpdateStrategy,
         names::{PodName, Pool},
-        workload::UpdateStrategy,
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            blocker::Blocker,
+            halt::HaltReason,
+            intent::Order,
+        },
     },
 };
 

@@ -5,12 +5,14 @@ use std::time::Duration;
 use super::{codes, released};
 use crate::decide::{Decision, example::Example};
 use crate::model::{
-    action::{Action, Hold, ReleaseBy},
     fact::Fact,
-    halt::HaltReason,
-    intent::Order,
+    kube::workload::UpdateStrategy,
     names::Pool,
-    workload::UpdateStrategy,
+    run::{
+        action::{Action, Hold, ReleaseBy},
+        halt::HaltReason,
+        intent::Order,
+    },
 };
 
 /// A restart in progress, with no pod replaced yet and `prod-1` as leader.

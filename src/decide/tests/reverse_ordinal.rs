@@ -5,7 +5,10 @@ use std::time::Duration;
 
 use crate::{
     decide::{Decision, example::Example},
-    model::{action::Action, fact::Fact, halt::HaltReason},
+    model::{
+        fact::Fact,
+        run::{action::Action, halt::HaltReason},
+    },
 };
 
 /// A reverse-ordinal run that is about to move leadership to ordinal 0.

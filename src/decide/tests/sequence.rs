@@ -5,11 +5,13 @@ use std::time::Duration;
 use super::{codes, released};
 use crate::decide::{Decision, example::Example};
 use crate::model::{
-    action::{Action, Hold, ReleaseBy},
     fact::Fact,
-    intent::Order,
+    kube::workload::UpdateStrategy,
     names::Pool,
-    workload::UpdateStrategy,
+    run::{
+        action::{Action, Hold, ReleaseBy},
+        intent::Order,
+    },
 };
 
 #[test]

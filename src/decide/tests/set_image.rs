@@ -9,8 +9,10 @@ use crate::{
         steps::chart_partition,
     },
     model::{
-        action::Action, chart::TemplateOwner, fact::Fact, halt::HaltReason, intent::DriverChange,
-        workload::UpdateStrategy,
+        chart::TemplateOwner,
+        fact::Fact,
+        kube::workload::UpdateStrategy,
+        run::{action::Action, halt::HaltReason, intent::DriverChange},
     },
 };
 

@@ -10,13 +10,11 @@ use crate::{
         steps::chart_partition,
     },
     model::{
-        action::Action,
         chart::{Chart, TemplateOwner},
         fact::Fact,
-        halt::HaltReason,
-        intent::Order,
-        node::NodeView,
-        workload::UpdateStrategy,
+        kube::workload::UpdateStrategy,
+        run::{action::Action, halt::HaltReason, intent::Order},
+        server::node::NodeView,
     },
 };
 

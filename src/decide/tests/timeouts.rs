@@ -11,16 +11,17 @@ use crate::{
         waiting::timeouts::{left, until_removal},
     },
     model::{
-        action::Action,
-        blocker::Blocker,
-        dead_servers::Cleanup,
+        check::waiver::Waiver,
         fact::Fact,
-        halt::{Halt, HaltReason},
-        intent::Order,
+        kube::workload::ContainerState,
         names::PodName,
-        node::NodeView,
-        waiver::Waiver,
-        workload::ContainerState,
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            intent::Order,
+        },
+        server::{dead_servers::Cleanup, node::NodeView},
     },
 };
 

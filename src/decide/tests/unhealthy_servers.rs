@@ -5,12 +5,14 @@ use std::time::Duration;
 use super::{codes, released};
 use crate::decide::{Decision, example::Example};
 use crate::model::{
-    action::{Action, Hold, ReleaseBy},
     fact::Fact,
-    halt::HaltReason,
-    intent::Order,
+    kube::workload::{ContainerState, UpdateStrategy},
     names::{PodName, Pool},
-    workload::{ContainerState, UpdateStrategy},
+    run::{
+        action::{Action, Hold, ReleaseBy},
+        halt::HaltReason,
+        intent::Order,
+    },
 };
 
 #[test]

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::model::{
-    change::{Aspect, Change},
-    check::CheckId,
-    destination::Purpose,
-    finding::Finding,
+    check::{CheckId, finding::Finding},
+    config::{
+        change::{Aspect, Change},
+        destination::Purpose,
+    },
     trial::{Design, Outcome, Witness},
 };
 

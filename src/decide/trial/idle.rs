@@ -5,9 +5,8 @@ use std::time::Duration;
 use crate::{
     decide::facts::storage_type,
     model::{
+        config::{server_config::Server, setting::SealSecret},
         observation::Observation,
-        server_config::Server,
-        setting::SealSecret,
         trial::{Proof, Reason},
     },
 };

@@ -3,7 +3,7 @@
 use crate::{
     decide::facts::server_log,
     model::{
-        destination::Address,
+        config::destination::Address,
         trial::{Route, Symptom},
     },
 };

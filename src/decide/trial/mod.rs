@@ -17,13 +17,12 @@ use super::{
     safety::{gates, irreversible},
 };
 use crate::model::{
-    check::CheckId,
+    check::{CheckId, waiver::Waiver},
+    kube::workload::Workload,
     observation::Observation,
-    record::RunRecord,
+    run::record::RunRecord,
     trial::{Reason, TrialMode},
     version_data::VersionData,
-    waiver::Waiver,
-    workload::Workload,
 };
 
 pub(crate) fn waiver() -> Waiver {

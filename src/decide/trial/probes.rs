@@ -1,8 +1,8 @@
 //! Judges the probes that a trial has tried.
 
 use crate::model::{
-    evidence_line::EvidenceLine,
-    probe::{Probe, ProbeKind, ProbeRun},
+    advice::evidence_line::EvidenceLine,
+    kube::probe::{Probe, ProbeKind, ProbeRun},
     trial::{Outcome, Stage, Symptom},
 };
 
@@ -60,7 +60,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::model::probe::Target;
+    use crate::model::kube::probe::Target;
 
     #[test]
     fn a_command_counts_against_the_change_unless_the_trial_explains_its_failure() {

@@ -4,12 +4,13 @@ use std::collections::BTreeSet;
 
 use super::coverage::{self, listed};
 use crate::model::{
-    check::CheckId,
-    command::Command,
-    destination::Purpose,
-    finding::{Finding, Verdict},
+    advice::{command::Command, next_step::NextStep},
+    check::{
+        CheckId,
+        finding::{Finding, Verdict},
+    },
+    config::destination::Purpose,
     names::ClusterRef,
-    next_step::NextStep,
     trial::{
         Assignment, Coverage, Data, Design, Displacement, Mounts, Outcome, Proof, Reason, Stage,
         Symptom,

@@ -9,15 +9,17 @@ use crate::{
         example_parts,
     },
     model::{
-        change::{Aspect, Change, Shown},
-        destination::{Address, Destination, Purpose},
-        finding::Verdict::{self, Fail, Pass, Unknown, Warn},
+        check::finding::Verdict::{self, Fail, Pass, Unknown, Warn},
+        config::{
+            change::{Aspect, Change, Shown},
+            destination::{Address, Destination, Purpose},
+        },
+        kube::workload::ContainerState,
         trial::{
             Assignment, Control, Coverage, Data, DeadMount, Design, Mounts, Outcome, Proof, Reach,
             Reason, Route, Stage, Symptom, TrialMode, Witness,
         },
         version_data::VersionData,
-        workload::ContainerState,
     },
 };
 

@@ -12,12 +12,12 @@ use super::{
 use crate::{
     decide::facts::pod_failure::{self, Class},
     model::{
-        change::Aspect,
+        config::change::Aspect,
+        kube::workload::{ContainerState, Pod},
         trial::{
             Assignment, Control, Design, Outcome, Reason, Route, Stage, Symptom, Witness,
             is_only_occupied,
         },
-        workload::{ContainerState, Pod},
     },
 };
 

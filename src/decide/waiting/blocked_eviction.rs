@@ -5,8 +5,11 @@ use serde_json::json;
 use crate::{
     decide::{facts::pod_failure, safety::gates, world::World},
     model::{
-        blocker::Blocker, command::Command, names::ClusterRef, next_step::NextStep,
-        observation::Observation, record::RunRecord, workload::Workload,
+        advice::{command::Command, next_step::NextStep},
+        kube::workload::Workload,
+        names::ClusterRef,
+        observation::Observation,
+        run::{blocker::Blocker, record::RunRecord},
     },
 };
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::{
     decide::{Decision, observed::history::History},
-    model::{action::Action, blocker::Blocker},
+    model::run::{action::Action, blocker::Blocker},
 };
 
 /// A reason that stays away for this long has ended. A crash loop pauses for at most half as long.

@@ -8,7 +8,7 @@ use crate::{
         safety::{cluster_health, gates, idle},
         world::World,
     },
-    model::{blocker::Blocker, names::PodName, raft::quorum},
+    model::{names::PodName, run::blocker::Blocker, server::raft::quorum},
 };
 
 /// How long to wait for an exhausted disruption budget before reporting its status. A budget
@@ -184,7 +184,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::{example::Example, example_parts::node},
-        model::{fact::Fact, workload::ContainerState},
+        model::{fact::Fact, kube::workload::ContainerState},
     };
 
     #[test]

@@ -15,7 +15,10 @@ use crate::{
         observed::history::Reading,
         world::World,
     },
-    model::{blocker::Blocker, names::PodName, node::NodeView, workload::UpdateStrategy},
+    model::{
+        kube::workload::UpdateStrategy, names::PodName, run::blocker::Blocker,
+        server::node::NodeView,
+    },
 };
 
 /// How long to poll at the fast rate for a change that is expected immediately, such as a new
@@ -184,7 +187,7 @@ mod tests {
             example_parts::blue_green_run,
             observed::history::StepDown,
         },
-        model::{names::Pool, revision::Revision},
+        model::{blue_green::revision::Revision, names::Pool},
     };
 
     fn name(world: &Example, ordinal: u32) -> PodName {

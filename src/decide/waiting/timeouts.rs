@@ -12,14 +12,14 @@ use crate::{
         world::World,
     },
     model::{
-        blocker::Blocker,
-        connection_failure::ConnectionFailure,
-        dead_servers::Cleanup,
-        halt::{Halt, HaltReason},
+        kube::workload::{Disruption, Pod, Workload},
         names::PodName,
-        node::NodeView,
         observation::Observation,
-        workload::{Disruption, Pod, Workload},
+        run::{
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
+        server::{connection_failure::ConnectionFailure, dead_servers::Cleanup, node::NodeView},
     },
 };
 

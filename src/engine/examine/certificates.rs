@@ -6,7 +6,9 @@ use futures::future::join_all;
 
 use super::Examiner;
 use crate::{
-    model::{evidence::Certificates, names::PodName, observation::Observation, workload::Pod},
+    model::{
+        evidence::Certificates, kube::workload::Pod, names::PodName, observation::Observation,
+    },
     ports::{BaoNodes, Clock, examine::ExamineKube},
 };
 

@@ -7,13 +7,13 @@ use futures::future::join_all;
 use super::{Examiner, TIMEOUT};
 use crate::{
     model::{
+        config::server_config::Server,
         fact::Fact,
         inventory::Inventory,
         names::PodName,
-        node::NodeView,
         observation::Observation,
         repair::{ClaimState, Repair},
-        server_config::Server,
+        server::node::NodeView,
     },
     ports::{Clock, PortError, repair::RepairKube, within},
 };

@@ -18,13 +18,13 @@ use crate::{
         facts::{data_version, storage_advice},
     },
     model::{
+        config::pending_change::Pending,
         evidence::{Evidence, VolumeVersion},
         fact::Fact,
         names::PodName,
         observation::Observation,
-        pending_change::Pending,
-        pod_client::PodClients,
         repair::Repair,
+        server::pod_client::PodClients,
         survey::Survey,
     },
     ports::{

@@ -9,9 +9,13 @@ use crate::{
     decide::facts::pending,
     engine::{Kube, Ports},
     model::{
-        claim::MountedClaim, evidence::unread, fact::Fact, kube_node::Nodes, names::PodName,
-        observation::Observation, pending_change::Pending, repair::Repair, server_config::Server,
-        service::Service,
+        config::{pending_change::Pending, server_config::Server},
+        evidence::unread,
+        fact::Fact,
+        kube::{claim::MountedClaim, kube_node::Nodes, service::Service},
+        names::PodName,
+        observation::Observation,
+        repair::Repair,
     },
     ports::{Clock, Inspection, Workloads as _, repair::RepairKube, within},
 };

@@ -9,15 +9,17 @@ use crate::{
     decide::facts::{cluster_ids, storage_type},
     engine::Kube,
     model::{
-        backends::NamespaceSeals,
+        config::server_config::Server,
         evidence::Evidence,
         explanation::Cause,
         fact::Fact,
         names::PodName,
-        node::{Health, NodeView},
         observation::Observation,
         repair::Repair,
-        server_config::Server,
+        server::{
+            backends::NamespaceSeals,
+            node::{Health, NodeView},
+        },
     },
     ports::{Clock, Probes, Workloads as _, within},
 };

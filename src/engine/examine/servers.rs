@@ -13,12 +13,12 @@ use crate::{
     },
     engine::{Kube, Ports},
     model::{
+        config::seal_service,
         evidence::{Evidence, TestRead},
+        kube::workload::Pod,
         names::PodName,
-        node::NodeView,
         observation::Observation,
-        seal_service,
-        workload::Pod,
+        server::node::NodeView,
     },
     ports::{BaoNodes, Clock, PortError, Workloads, within_or},
 };

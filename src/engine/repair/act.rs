@@ -11,9 +11,9 @@ use crate::{
     },
     engine::{Kube, lease::Ownership},
     model::{
+        kube::workload::Pod,
         names::{PodName, PodRef},
         repair::{Claim, Event, FileOperation, Goal, Repair, SealKey},
-        workload::Pod,
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
@@ -269,7 +269,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             .node(&from.pod.name)
             .filter(|it| it.is_active());
         let index = node
-            .and_then(crate::model::node::NodeView::applied_index)
+            .and_then(crate::model::server::node::NodeView::applied_index)
             .unwrap_or_default();
         let progress = |bytes| self.notify(Event::Transfer { bytes, total: None });
         let backup = self

@@ -31,12 +31,11 @@ use crate::{
     },
     event::EventKind,
     model::{
+        advice::next_step::NextStep,
         fact::Fact,
-        halt::Halt,
-        next_step::NextStep,
         observation::Observation,
-        record::RunRecord,
         repair::{Event, FileOperation, Goal, Repair, Request, Scan, Step},
+        run::{halt::Halt, record::RunRecord},
     },
     ports::{
         BaoNodes, Clock, Freshness, PortError, of_requests,

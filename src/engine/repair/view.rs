@@ -15,16 +15,17 @@ use crate::{
         examine::{Examiner, Occasion},
     },
     model::{
+        config::server_config::Server,
         fact::Fact,
         inventory::{Binding, Inventory},
+        kube::{
+            template_revision::TemplateRevision,
+            workload::{Pod, Workload},
+        },
         names::PodName,
-        node::NodeView,
         observation::Observation,
-        raft::Membership,
         repair::{Claim, ClaimState, CurrentMounts, Goal, Mounts, Repair, Step},
-        server_config::Server,
-        template_revision::TemplateRevision,
-        workload::{Pod, Workload},
+        server::{node::NodeView, raft::Membership},
     },
     ports::{
         BaoNodes, Clock, Inspection, Workloads as _,

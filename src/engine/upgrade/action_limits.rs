@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
-    model::{
+    model::run::{
         action::{Action, ReleaseBy},
         halt::{Halt, HaltReason},
     },
@@ -103,8 +103,8 @@ impl ActionLimits {
 mod tests {
     use super::*;
     use crate::model::{
-        action::Hold,
         names::{PodName, PodRef, Pool},
+        run::action::Hold,
     };
 
     const MINUTE: Duration = Duration::from_secs(60);

@@ -6,12 +6,11 @@ use crate::{
     decide::{facts::leadership, observed::history::History, safety::cluster_health::is_seen},
     event::EventKind,
     model::{
+        kube::workload::{ContainerState, Pod, Workload},
         names::{PodName, PodRef},
-        node::NodeView,
         observation::Observation,
-        raft::Membership,
-        record::RunRecord,
-        workload::{ContainerState, Pod, Workload},
+        run::record::RunRecord,
+        server::{node::NodeView, raft::Membership},
     },
 };
 

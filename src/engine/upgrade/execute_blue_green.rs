@@ -4,16 +4,20 @@ use super::execute::{Act, admitted, known, pod};
 use crate::{
     engine::{Kube, Ports},
     model::{
-        action::{Action, ColourPart, MemberChange},
-        blue_green_run::BlueGreenRun,
+        blue_green::{
+            blue_green_run::BlueGreenRun,
+            colour_parts::ColourParts,
+            config_file::ConfigFile,
+            green::{self, Green, GreenError},
+            revision::Revision,
+        },
         cluster::Cluster,
-        colour_parts::ColourParts,
-        config_file::ConfigFile,
-        green::{self, Green, GreenError},
+        kube::workload::Workload,
         observation::Observation,
-        record::RunRecord,
-        revision::Revision,
-        workload::Workload,
+        run::{
+            action::{Action, ColourPart, MemberChange},
+            record::RunRecord,
+        },
     },
     ports::{BaoNodes, Clock, Colours, PortError, WriteMode},
 };

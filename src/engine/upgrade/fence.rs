@@ -12,8 +12,8 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
         observation::Observation,
+        run::halt::{Halt, HaltReason},
     },
     ports::{BaoNodes as _, Checkpoints, Clock, Freshness, PortError},
 };

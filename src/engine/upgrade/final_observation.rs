@@ -15,7 +15,7 @@ use crate::{
     },
     model::{
         assessment::Assessment, cluster_health::ClusterHealth, evidence::Evidence,
-        explanation::Cause, halt::HaltReason, observation::Observation,
+        explanation::Cause, observation::Observation, run::halt::HaltReason,
     },
     ports::{BaoNodes as _, Clock, Freshness, within_or},
 };

@@ -20,12 +20,14 @@ use crate::{
     engine::{Bao, Kube, lease::Ownership, lease_state::Fence, stop::unless},
     event::EventKind,
     model::{
-        action::{Action, ReleaseBy},
-        blocker::Blocker,
-        halt::{Halt, HaltReason},
-        halt_cause::HaltCause,
-        intent::{DriverChange, StepDownVia},
         observation::Observation,
+        run::{
+            action::{Action, ReleaseBy},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            halt_cause::HaltCause,
+            intent::{DriverChange, StepDownVia},
+        },
     },
     ports::{BaoNodes as _, Clock, Freshness, PortError, WriteMode},
 };

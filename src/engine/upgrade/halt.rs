@@ -22,12 +22,14 @@ use crate::{
     },
     event::EventKind,
     model::{
-        action::Action,
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
         observation::Observation,
-        record::LastHalt,
+        run::{
+            action::Action,
+            halt::{Halt, HaltReason},
+            record::LastHalt,
+        },
     },
     ports::{BaoNodes as _, Clock, PortError, WriteMode},
 };

@@ -17,11 +17,13 @@ use crate::{
         examine::{Examiner, Occasion},
     },
     model::{
+        advice::evidence_line::EvidenceLine,
         evidence::Evidence,
-        evidence_line::EvidenceLine,
-        halt::{Halt, HaltReason},
         observation::Observation,
-        record::RunRecord,
+        run::{
+            halt::{Halt, HaltReason},
+            record::RunRecord,
+        },
     },
     ports::{BaoNodes as _, Clock, Colours},
 };

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     engine::{Bao, Kube},
-    model::{blocker::Blocker, names::Pool, observation::Observation},
+    model::{names::Pool, observation::Observation, run::blocker::Blocker},
     ports::{BaoNodes as _, Clock, Freshness, Workloads},
 };
 

@@ -12,10 +12,10 @@ use crate::{
     },
     engine::{Bao, Kube, stop::unless},
     model::{
-        backends::{Backends, MountState},
         check::CheckId,
+        kube::workload::Pod,
         observation::Observation,
-        workload::Pod,
+        server::backends::{Backends, MountState},
     },
     ports::{BaoNodes as _, Clock, PortError, Probes, Workloads},
 };

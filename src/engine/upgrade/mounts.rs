@@ -15,13 +15,11 @@ use crate::{
     },
     engine::{Bao, Kube, stop::unless},
     model::{
-        backends::{Backends, MountState},
-        check::CheckId,
-        halt::Halt,
-        halt_cause::HaltCause,
+        check::{CheckId, remark},
+        kube::workload::Pod,
         observation::Observation,
-        remark,
-        workload::Pod,
+        run::{halt::Halt, halt_cause::HaltCause},
+        server::backends::{Backends, MountState},
     },
     ports::{BaoNodes as _, Clock, PortError, Probes, Workloads},
 };

@@ -11,12 +11,11 @@ use crate::{
     },
     engine::{Bao, Kube},
     model::{
-        blocker::Blocker,
         fact::Fact,
-        node::NodeView,
+        kube::workload::{Pod, Workload},
         observation::Observation,
-        raft::Identity,
-        workload::{Pod, Workload},
+        run::blocker::Blocker,
+        server::{node::NodeView, raft::Identity},
     },
     ports::{BaoNodes as _, Clock, Inspection, Workloads},
 };

@@ -14,7 +14,7 @@ use crate::{
         observe::{Known, observe_but},
     },
     event::EventKind,
-    model::{blocker::Blocker, observation::Observation},
+    model::{observation::Observation, run::blocker::Blocker},
     ports::{BaoNodes as _, Clock, Freshness},
 };
 

@@ -6,8 +6,12 @@ use crate::{
     engine::stop::StopReason,
     event::PodTimings,
     model::{
-        assessment::Problem, cluster_health::ClusterHealth, exit_code::ExitCode, halt::Halt,
-        names::PodName, observation::Observation, record::RunRecord,
+        assessment::Problem,
+        cluster_health::ClusterHealth,
+        exit_code::ExitCode,
+        names::PodName,
+        observation::Observation,
+        run::{halt::Halt, record::RunRecord},
     },
 };
 

@@ -7,11 +7,13 @@ use crate::{
     decide::{Decision, facts::leadership, safety::idle},
     engine::{Bao, Kube, lease::Ownership},
     model::{
-        action::Action,
-        blocker::Blocker,
-        halt::{Halt, HaltReason},
-        halt_cause::HaltCause,
         observation::Observation,
+        run::{
+            action::Action,
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            halt_cause::HaltCause,
+        },
     },
     ports::{BaoNodes as _, Clock, WriteMode},
 };

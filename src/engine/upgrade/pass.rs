@@ -26,14 +26,16 @@ use crate::{
     },
     event::EventKind,
     model::{
-        action::{Action, Hold},
-        blocker::Blocker,
         fact::Fact,
-        halt::HaltReason,
-        intent::DriverChange,
         names::Pool,
         observation::Observation,
-        record::RunRecord,
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            halt::HaltReason,
+            intent::DriverChange,
+            record::RunRecord,
+        },
     },
     ports::{BaoNodes as _, Clock, Freshness, Workloads},
 };

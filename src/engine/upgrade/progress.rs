@@ -12,7 +12,7 @@ use crate::{
     },
     engine::{Bao, Kube},
     event::EventKind,
-    model::{blocker::Blocker, names::Pool, observation::Observation},
+    model::{names::Pool, observation::Observation, run::blocker::Blocker},
     ports::{BaoNodes as _, Clock},
 };
 

@@ -25,13 +25,15 @@ use crate::{
     },
     event::EventKind,
     model::{
-        checked_input::CheckedInput,
-        command::Command,
-        dead_servers::Cleanup,
+        advice::command::Command,
+        config::checked_input::CheckedInput,
         fact::Fact,
-        intent::{DriverChange, StepDownVia},
-        pause::PauseRequest,
-        record::RunRecord,
+        run::{
+            intent::{DriverChange, StepDownVia},
+            pause::PauseRequest,
+            record::RunRecord,
+        },
+        server::dead_servers::Cleanup,
     },
     ports::{BaoNodes as _, Clock, Freshness, within_or},
 };

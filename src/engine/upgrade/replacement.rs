@@ -12,11 +12,10 @@ use crate::{
     },
     engine::{Bao, Kube, stop::unless},
     model::{
-        blocker::Blocker,
-        halt_cause::HaltCause,
+        kube::replacement::{Replacement, Scheduling},
         names::PodName,
         observation::Observation,
-        replacement::{Replacement, Scheduling},
+        run::{blocker::Blocker, halt_cause::HaltCause},
     },
     ports::{BaoNodes as _, Clock, Replacements, within},
 };

@@ -13,8 +13,8 @@ use crate::{
     engine::{deletion_gate::DeletionGate, late_pods::Late},
     event::PodTimings,
     model::{
-        blocker::Blocker, cluster_health::ClusterHealth, colour_parts::ColourParts, fact::Fact,
-        names::PodName,
+        blue_green::colour_parts::ColourParts, cluster_health::ClusterHealth, fact::Fact,
+        names::PodName, run::blocker::Blocker,
     },
 };
 

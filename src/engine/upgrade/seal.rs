@@ -8,12 +8,14 @@ use crate::{
     decide::{Decision, facts::limits::STEP_DOWN_IS_SLOW, safety::seal},
     engine::{Bao, Kube, stop::unless},
     model::{
-        action::Action,
-        halt::{Halt, HaltReason},
-        halt_cause::HaltCause,
+        config::seal_service::{self, SealTest},
+        kube::workload::Pod,
         observation::Observation,
-        seal_service::{self, SealTest},
-        workload::Pod,
+        run::{
+            action::Action,
+            halt::{Halt, HaltReason},
+            halt_cause::HaltCause,
+        },
     },
     ports::{BaoNodes as _, Clock, Probes},
 };

@@ -12,7 +12,7 @@ use crate::{
         steps::failed_servers::{self, SYMPTOM_LASTS},
     },
     engine::{Bao, Kube},
-    model::{observation::Observation, workload::Pod},
+    model::{kube::workload::Pod, observation::Observation},
     ports::{BaoNodes as _, Clock, Workloads as _},
 };
 

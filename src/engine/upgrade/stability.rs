@@ -15,12 +15,16 @@ use crate::{
     },
     engine::{Bao, Kube},
     model::{
-        halt::{Halt, HaltReason},
-        halt_cause::HaltCause,
+        config::server_config::{self, Server},
+        kube::{
+            probe::{Probe, ProbeKind},
+            workload::{Pod, Workload},
+        },
         observation::Observation,
-        probe::{Probe, ProbeKind},
-        server_config::{self, Server},
-        workload::{Pod, Workload},
+        run::{
+            halt::{Halt, HaltReason},
+            halt_cause::HaltCause,
+        },
     },
     ports::{BaoNodes as _, Clock, PortError, Probes, Replacements, within},
 };

@@ -12,7 +12,11 @@ use crate::{
     },
     engine::{Bao, Kube, examine::Occasion, stop::unless},
     event::EventKind,
-    model::{assessment::Problem, command::Command, next_step::NextStep, observation::Observation},
+    model::{
+        advice::{command::Command, next_step::NextStep},
+        assessment::Problem,
+        observation::Observation,
+    },
     ports::{BaoNodes as _, Checkpoints as _, Clock, Freshness, Workloads as _},
 };
 

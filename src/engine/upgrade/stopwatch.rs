@@ -5,7 +5,10 @@ use std::time::Duration;
 use crate::{
     decide::facts::limits::LEADER_SETTLES,
     event::{EventKind, PodTimings},
-    model::{action::Action, blocker::Blocker, names::PodName},
+    model::{
+        names::PodName,
+        run::{action::Action, blocker::Blocker},
+    },
 };
 
 /// Measures one pod at a time, from the moment it is next in line.
@@ -179,8 +182,8 @@ fn millis(duration: Duration) -> u64 {
 mod tests {
     use super::*;
     use crate::model::{
-        action::ReleaseBy,
         names::{PodRef, Pool},
+        run::action::ReleaseBy,
     };
 
     fn ms(millis: u64) -> Duration {

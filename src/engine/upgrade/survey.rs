@@ -16,25 +16,20 @@ use crate::{
     },
     engine::{Kube, Ports, WithDeadlines, blue_green, emit::Events, observe::observe, stop::Stop},
     model::{
-        action::Hold,
-        backends::Backends,
-        certificate::ServerCertificate,
         cluster::Cluster,
+        config::server_config::Server,
         evidence::Evidence,
         fact::Fact,
-        intent::StepDownVia,
+        kube::{room::Room, workload::Pod},
         names::PodName,
-        node::NodeView,
         observation::Observation,
-        raft::Autopilot,
-        record::RunRecord,
         rights::{PATHS, PathNeed, Purpose},
-        room::Room,
-        run_kind::RunKind,
-        server_config::Server,
+        run::{action::Hold, intent::StepDownVia, record::RunRecord, run_kind::RunKind},
+        server::{
+            backends::Backends, certificate::ServerCertificate, node::NodeView, raft::Autopilot,
+        },
         survey::{DryRun, Login, Survey},
         version_data::VersionData,
-        workload::Pod,
     },
     ports::{
         BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Leases, PortError, Workloads,
@@ -413,7 +408,7 @@ async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
     run: &RunRecord,
-) -> Vec<(crate::model::action::Action, DryRun)> {
+) -> Vec<(crate::model::run::action::Action, DryRun)> {
     let (events, _receiver) = Events::channel();
     let (_stopper, stop) = Stop::new();
     let act = Act {

@@ -6,10 +6,10 @@ use super::reconcile::Engine;
 use crate::{
     engine::{Bao, Kube},
     model::{
-        action::{Action, Hold},
         cluster::Cluster,
+        kube::workload::UpdateStrategy,
         observation::Observation,
-        workload::UpdateStrategy,
+        run::action::{Action, Hold},
     },
     ports::{BaoNodes as _, Checkpoints as _, Clock, Freshness, Workloads as _},
 };

@@ -11,11 +11,13 @@ use crate::{
     engine::{Bao, Kube},
     event::EventKind,
     model::{
-        blocker::Blocker,
-        evidence_line::EvidenceLine,
-        halt::{Halt, HaltReason},
+        advice::evidence_line::EvidenceLine,
         observation::Observation,
-        verification::{VerifyPoint, describe},
+        run::{
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+            verification::{VerifyPoint, describe},
+        },
     },
     ports::{BaoNodes as _, Clock, Execution, VerifyCommand},
 };

@@ -21,15 +21,14 @@ use crate::{
     },
     model::{
         chart::{Chart, TemplateOwner},
-        chart_hold::ChartHold,
         cluster::{Cluster, ClusterSpec, ClusterStatus, OwnershipMarks},
         fact::Fact,
         image::tag,
+        kube::{chart_hold::ChartHold, workload::Pod},
         names::{ClusterRef, Pool, ResourceVersion},
         platform::OperatorProfile,
-        record::RunRecord,
-        sanitize::sanitized,
-        workload::Pod,
+        run::record::RunRecord,
+        text::sanitize::sanitized,
     },
     ports::{Clock, Freshness, PortError},
 };

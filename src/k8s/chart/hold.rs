@@ -15,10 +15,12 @@ use crate::{
         workload::statefulsets,
     },
     model::{
-        chart_hold::{ALL_PODS, ChartHold},
+        kube::{
+            chart_hold::{ALL_PODS, ChartHold},
+            workload::Workload,
+        },
         names::{Pool, ResourceVersion},
-        sanitize::sanitized,
-        workload::Workload,
+        text::sanitize::sanitized,
     },
     ports::{Clock, Freshness, PortError, WriteMode},
 };

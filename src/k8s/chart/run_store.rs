@@ -14,7 +14,11 @@ use crate::{
         operator::cluster::pause_of,
         run_record::{RunWrite, pause_text, to_text},
     },
-    model::{chart_hold::ChartHold, cluster::Cluster, pause::PauseRequest, record::RunRecord},
+    model::{
+        cluster::Cluster,
+        kube::chart_hold::ChartHold,
+        run::{pause::PauseRequest, record::RunRecord},
+    },
     ports::{Clock, Freshness, PortError, WriteMode},
 };
 

@@ -7,8 +7,10 @@ use tokio::net::TcpStream;
 use super::errors::clean;
 use crate::{
     model::{
-        connection_failure::ConnectionFailure, endpoint::DEFAULT_PORT, explanation::Cause,
-        names::ClusterRef, workload::Pod,
+        explanation::Cause,
+        kube::{endpoint::DEFAULT_PORT, workload::Pod},
+        names::ClusterRef,
+        server::connection_failure::ConnectionFailure,
     },
     ports::{Dial, PortError, Stream},
 };

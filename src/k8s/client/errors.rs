@@ -6,7 +6,7 @@ use kube::core::Status;
 
 use super::{hidden_credentials, login::LoginError, request_deadline::Overdue};
 use crate::{
-    model::{redact::redacted, sanitize::is_hostile},
+    model::text::{redact::redacted, sanitize::is_hostile},
     ports::PortError,
 };
 

@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::model::sanitize::sanitized;
+use crate::model::text::sanitize::sanitized;
 
 /// The maximum length of a string that is kept in full, in characters.
 pub(crate) const LONGEST: usize = 400;

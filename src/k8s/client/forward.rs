@@ -13,7 +13,10 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::errors::{clean, port_error};
 use crate::{
-    model::{connection_failure::ConnectionFailure, endpoint::DEFAULT_PORT, workload::Pod},
+    model::{
+        kube::{endpoint::DEFAULT_PORT, workload::Pod},
+        server::connection_failure::ConnectionFailure,
+    },
     ports::{Dial, PortError, Stream},
 };
 

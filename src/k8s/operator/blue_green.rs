@@ -13,9 +13,11 @@ use crate::{
         fields::{at, flag, number, raw, text, time},
     },
     model::{
-        blue_green::{AutoRollback, BlueGreenPhase, BlueGreenSpec, BlueGreenStatus, PromotionHook},
+        blue_green::{
+            revision::Revision,
+            status::{AutoRollback, BlueGreenPhase, BlueGreenSpec, BlueGreenStatus, PromotionHook},
+        },
         fact::Fact,
-        revision::Revision,
     },
     ports::PortError,
 };

@@ -22,10 +22,9 @@ use crate::{
         },
         fact::Fact,
         names::{ClusterRef, ResourceVersion},
-        pause::PauseRequest,
         platform::OperatorProfile,
-        record::RunRecord,
-        sanitize::sanitized,
+        run::{pause::PauseRequest, record::RunRecord},
+        text::sanitize::sanitized,
     },
     ports::PortError,
 };

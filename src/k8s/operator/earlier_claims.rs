@@ -11,8 +11,10 @@ use kube::ResourceExt as _;
 use crate::{
     k8s::adapter::Kube,
     model::{
-        blue_green_run::BlueGreenRun, cluster::Cluster, names::Pool, revision::Revision,
-        volume::Volume,
+        blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
+        cluster::Cluster,
+        kube::volume::Volume,
+        names::Pool,
     },
     ports::{Clock, Freshness, PortError},
 };

@@ -15,11 +15,13 @@ use crate::{
         names::{self, MAINTENANCE},
     },
     model::{
-        blue_green::PromotionHook,
+        blue_green::{
+            hook::{HookJob, HookState},
+            status::PromotionHook,
+        },
         cluster::Cluster,
-        hook::{HookJob, HookState},
         names::ResourceVersion,
-        sanitize::sanitized,
+        text::sanitize::sanitized,
     },
     ports::{Clock, PodEvidence, PortError, WriteMode},
 };

@@ -17,7 +17,9 @@ use crate::{
         client::wire::{self, Patch},
         names,
     },
-    model::{cluster::Cluster, hook::HookJob, names::PodName, sanitize::sanitized},
+    model::{
+        blue_green::hook::HookJob, cluster::Cluster, names::PodName, text::sanitize::sanitized,
+    },
     ports::{Clock, PodEvidence, PortError, WriteMode},
 };
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     k8s::{adapter::Kube, client::errors::clean, names::APPLIED_SPEC},
-    model::{
+    model::config::{
         audit_device::AuditDevice,
         pending_spec::PendingSpec,
         server_config::{Server, ServerConfig},

@@ -12,8 +12,9 @@ use crate::{
         workload::endpoints::endpoints,
     },
     model::{
-        names::ResourceVersion, public_service::PublicService, revision::Revision,
-        sanitize::sanitized,
+        blue_green::{public_service::PublicService, revision::Revision},
+        names::ResourceVersion,
+        text::sanitize::sanitized,
     },
     ports::PortError,
 };

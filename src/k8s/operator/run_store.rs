@@ -14,7 +14,7 @@ use crate::{
         run_record::{RunWrite, pause_text, to_text},
         workload::ownership,
     },
-    model::{cluster::Cluster, fact::Fact, record::RunRecord},
+    model::{cluster::Cluster, fact::Fact, run::record::RunRecord},
     ports::{Clock, PortError, WriteMode},
 };
 

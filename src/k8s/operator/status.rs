@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::schema::Schema;
 use crate::{
-    model::{halt::Halt, version::Version},
+    model::{run::halt::Halt, version::Version},
     ports::Progress,
 };
 

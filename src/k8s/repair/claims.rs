@@ -15,9 +15,9 @@ use crate::{
     model::{
         fact::Fact,
         inventory::Inventory,
+        kube::workload::Workload,
         names::{PodName, Pool},
         repair::{Claim, ClaimState},
-        workload::Workload,
     },
     ports::{Clock, Freshness, PortError, WriteMode},
 };

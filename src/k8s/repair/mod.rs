@@ -31,12 +31,11 @@ use super::{
 };
 use crate::{
     model::{
+        config::server_config::Server,
         inventory::{Inventory, PersistentVolume, Supply},
+        kube::{template_revision::TemplateRevision, workload::Workload},
         names::{PodName, PodRef, Pool},
         repair::{Claim, FileOperation, MountIds, Repair, Volume},
-        server_config::Server,
-        template_revision::TemplateRevision,
-        workload::Workload,
     },
     ports::{
         Clock, Freshness, PortError, WriteMode,

@@ -12,7 +12,7 @@ use crate::{
         layout::RunStore,
         run_record::{self, RunWrite},
     },
-    model::{explanation::Cause, fact::Fact, record::RunRecord, repair::Repair},
+    model::{explanation::Cause, fact::Fact, repair::Repair, run::record::RunRecord},
     ports::{
         Clock, PortError, WriteMode,
         repair::{RecordWrite, Recorded},

@@ -12,10 +12,12 @@ use crate::{
         server_config::CREATES_DIRECTORY,
     },
     model::{
-        change::{Aspect, Change, Shown},
-        pending_change::DERIVED_LABELS,
-        probe::Probe,
-        server_config::{Server, ServerConfig},
+        config::{
+            change::{Aspect, Change, Shown},
+            pending_change::DERIVED_LABELS,
+            server_config::{Server, ServerConfig},
+        },
+        kube::probe::Probe,
     },
 };
 

@@ -37,14 +37,14 @@ use super::{
 use crate::{
     k8s::client::errors::clean,
     model::{
-        change::Change,
-        checked_input::{Source, SourceVersion},
+        config::{
+            change::Change,
+            checked_input::{Source, SourceVersion},
+            pending_change::Difference,
+            server_config::{self, Server},
+        },
+        kube::{probe::Probe, replacement::Replacement, workload::Workload},
         names::{PodName, Pool},
-        pending_change::Difference,
-        probe::Probe,
-        replacement::Replacement,
-        server_config::{self, Server},
-        workload::Workload,
     },
     ports::{
         Clock, Freshness, Inspection, PortError, Replacements, SendBy, examine::ExamineKube as _,

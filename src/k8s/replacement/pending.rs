@@ -26,12 +26,14 @@ use crate::{
     },
     model::{
         cluster::Cluster,
+        config::{
+            pending_change::{DERIVED_LABELS, Difference, Doubt, LabelChanges, TemplateDifference},
+            server_config::{Gap, Server},
+            setting::ChartCopy,
+        },
+        kube::workload::{ContainerState, Workload},
         names::{PodRef, Pool},
-        pending_change::{DERIVED_LABELS, Difference, Doubt, LabelChanges, TemplateDifference},
-        sanitize::sanitized,
-        server_config::{Gap, Server},
-        setting::ChartCopy,
-        workload::{ContainerState, Workload},
+        text::sanitize::sanitized,
     },
     ports::{Clock, Freshness, Inspection, PortError, WriteMode},
 };

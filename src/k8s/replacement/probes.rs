@@ -12,11 +12,13 @@ use super::{admission::as_template, template};
 use crate::{
     k8s::{adapter::Kube, names::CONTAINER},
     model::{
-        endpoint::DEFAULT_PORT,
+        config::server_config::{self, Server, ServerConfig},
+        kube::{
+            endpoint::DEFAULT_PORT,
+            probe::{Probe, ProbeKind, Target},
+            workload::Workload,
+        },
         names::{PodName, Pool},
-        probe::{Probe, ProbeKind, Target},
-        server_config::{self, Server, ServerConfig},
-        workload::Workload,
     },
     ports::{Clock, Freshness, PortError},
 };

@@ -11,7 +11,7 @@ use crate::{
         client::quantity::thousandths,
         workload::quotas::{Amounts, each, quota},
     },
-    model::room::Quota,
+    model::kube::room::Quota,
     ports::{Clock, PortError},
 };
 

@@ -21,7 +21,7 @@ use crate::{
         },
         workload::quotas::{Amounts, mounts, requests, thousandths},
     },
-    model::replacement::{Elsewhere, Rejection, Scheduling},
+    model::kube::replacement::{Elsewhere, Rejection, Scheduling},
     ports::{Clock, PortError},
 };
 

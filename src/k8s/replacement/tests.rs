@@ -13,11 +13,12 @@ use super::{
     scheduling::Pair,
 };
 use crate::model::{
-    change::{Aspect, Change, Shown},
-    probe::Target,
-    replacement::Rejection,
-    server_config::ServerConfig,
-    setting::{ApiListener, Interface},
+    config::{
+        change::{Aspect, Change, Shown},
+        server_config::ServerConfig,
+        setting::{ApiListener, Interface},
+    },
+    kube::{probe::Target, replacement::Rejection},
 };
 
 fn typed<T: DeserializeOwned>(value: Value) -> T {

@@ -18,11 +18,15 @@ use crate::{
     },
     model::{
         cluster::Cluster,
-        endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
+        config::{
+            server_config::{Gap, ServerConfig},
+            setting::ApiListener,
+        },
+        kube::{
+            endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
+            workload::{ContainerState, Pod},
+        },
         names::Pool,
-        server_config::{Gap, ServerConfig},
-        setting::ApiListener,
-        workload::{ContainerState, Pod},
     },
     ports::{Clock, Freshness, Inspection, PortError},
 };
@@ -231,7 +235,7 @@ mod tests {
     use serde_json::{from_value, json};
 
     use super::*;
-    use crate::model::setting::Interface;
+    use crate::model::config::setting::Interface;
 
     #[test]
     fn an_unusual_listener_is_not_chosen_from_an_incomplete_list() {

@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{Container, EnvFromSource, EnvVar, Pod};
 use kube::ResourceExt;
 
 use super::sources::Source;
-use crate::model::server_config::ServerConfig;
+use crate::model::config::server_config::ServerConfig;
 
 const PATH: &str = "RAFT_PATH";
 const NODE_ID: &str = "RAFT_NODE_ID";

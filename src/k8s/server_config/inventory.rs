@@ -6,12 +6,14 @@ use super::syntax::{Body, bodies, is_true, labelled, text_of};
 use crate::{
     k8s::client::errors::clean,
     model::{
-        audit_device::AuditDevice,
-        destination::{Address, Destination, Purpose},
-        endpoint::DEFAULT_PORT,
+        config::{
+            audit_device::AuditDevice,
+            destination::{Address, Destination, Purpose},
+            server_config::ServerConfig,
+            setting::Digest,
+        },
         image,
-        server_config::ServerConfig,
-        setting::Digest,
+        kube::endpoint::DEFAULT_PORT,
     },
 };
 

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     k8s::{client::errors::clean, workload::config_files::CONFIG},
-    model::{
+    model::config::{
         server_config::{Gap, Listener, Plugin, ServerConfig},
         setting::ChartCopy,
     },

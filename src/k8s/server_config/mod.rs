@@ -52,11 +52,13 @@ use crate::{
     k8s::workload::{liveness, statefulsets},
     model::{
         cluster::Cluster,
+        config::{
+            plugin_settings::Contents as FolderContents,
+            server_config::{Server, ServerConfig},
+            setting::ConfigSources,
+        },
+        kube::workload::{ContainerState, Workload},
         names::{PodName, Pool, is_name},
-        plugin_settings::Contents as FolderContents,
-        server_config::{Server, ServerConfig},
-        setting::ConfigSources,
-        workload::{ContainerState, Workload},
     },
     ports::{Clock, Freshness, Inspection, PortError},
 };

@@ -6,10 +6,12 @@ use super::syntax::{Body, bodies, is_true, labelled, text_of};
 use crate::{
     k8s::client::errors::clean,
     model::{
+        config::{
+            plugin_settings::{Binary, Checksum, Contents, Folder, PluginSettings, Stanza},
+            server_config::Plugin,
+            storage::innermost,
+        },
         image,
-        plugin_settings::{Binary, Checksum, Contents, Folder, PluginSettings, Stanza},
-        server_config::Plugin,
-        storage::innermost,
     },
 };
 

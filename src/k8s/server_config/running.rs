@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     k8s::{adapter::Kube, client::wire::MANAGER},
-    model::setting::ChartCopy,
+    model::config::setting::ChartCopy,
     ports::{Clock, Inspection, PortError},
 };
 

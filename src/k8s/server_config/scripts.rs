@@ -4,7 +4,7 @@ use k8s_openapi::api::core::v1::{Container, PodSpec};
 
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
-    model::setting::PodScript,
+    model::config::setting::PodScript,
 };
 
 /// Returns the sidecars and `postStart` hooks, and any other container that visibly initializes.

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     k8s::client::errors::clean,
-    model::{
+    model::config::{
         audit_device::AuditDevice,
         server_config::ServerConfig,
         setting::{ApiListener, Demand, Digest, Interface, SealSetting},

@@ -8,7 +8,7 @@ use k8s_openapi::{
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 
-pub(in crate::k8s) use crate::model::checked_input::Source;
+pub(in crate::k8s) use crate::model::config::checked_input::Source;
 use crate::{
     k8s::{
         adapter::Kube,
@@ -16,7 +16,8 @@ use crate::{
         names::{core_path, is_name},
     },
     model::{
-        chart::CHART_LABEL, checked_input::SourceVersion, server_config::Gap, setting::Digest,
+        chart::CHART_LABEL,
+        config::{checked_input::SourceVersion, server_config::Gap, setting::Digest},
     },
     ports::{Clock, PortError},
 };

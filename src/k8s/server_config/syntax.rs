@@ -4,7 +4,7 @@ use serde_json::Value;
 
 pub(super) use super::decode::Body;
 use super::{decode::decode, hcl};
-use crate::model::server_config::{Listener, Plugin, ServerConfig};
+use crate::model::config::server_config::{Listener, Plugin, ServerConfig};
 
 /// Merges the settings of one file into `config`, in the same way as OpenBao merges its
 /// configuration files.

@@ -8,7 +8,7 @@ use super::{
     sources::{Contents, Source},
     *,
 };
-use crate::model::{server_config::Gap, storage::Backing};
+use crate::model::config::{server_config::Gap, storage::Backing};
 
 const RAFT: &str = "storage \"raft\" {\n  path = \"/openbao/data\"\n  node_id = \"HOSTNAME\"\n}\n";
 

@@ -20,7 +20,9 @@ use super::{
     volumes,
 };
 use crate::model::{
-    audit_device::AuditDevice, endpoint::DEFAULT_PORT, redact::is_sensitive, seal_service,
+    config::{audit_device::AuditDevice, seal_service},
+    kube::endpoint::DEFAULT_PORT,
+    text::redact::is_sensitive,
     trial::PORT,
 };
 

@@ -8,10 +8,12 @@ use crate::{
     k8s::{adapter::Kube, workload::statefulsets},
     model::{
         cluster::Cluster,
+        config::{
+            storage::innermost,
+            store::{Store, StoreKind},
+        },
         image,
         names::Pool,
-        storage::innermost,
-        store::{Store, StoreKind},
         version::Version,
     },
     ports::{Clock, Freshness},
@@ -182,7 +184,7 @@ mod tests {
             ("\n  a = 1\r\nb = 2", "a = 1\nb = 2\n"),
             (unusual, unusual),
         ] {
-            let values: Value = crate::model::yaml::read(&as_values(text)).expect("YAML");
+            let values: Value = crate::model::text::yaml::read(&as_values(text)).expect("YAML");
             assert_eq!(values["server"]["standalone"]["config"], expected);
         }
     }
@@ -199,7 +201,7 @@ mod tests {
             .expect("a StatefulSet");
             let text =
                 as_values("ui = true") + &init_containers(&set, &store.parse().expect("a store"))?;
-            let values: Value = crate::model::yaml::read(&text).expect("YAML");
+            let values: Value = crate::model::text::yaml::read(&text).expect("YAML");
             let all = values["server"]["extraInitContainers"].as_array()?;
             Some(all.iter().map(|it| it["name"].clone()).collect::<Value>())
         };

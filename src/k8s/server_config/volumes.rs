@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{Container, KeyToPath, Volume};
 use super::{environment::Environment, sources::Source};
 use crate::{
     k8s::client::errors::clean,
-    model::storage::{Backing, Mount, innermost},
+    model::config::storage::{Backing, Mount, innermost},
 };
 
 pub(super) fn mounts(container: &Container, volumes: &[Volume], env: &Environment) -> Vec<Mount> {

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::redact_text::Redactor;
 use crate::{
     k8s::server_config::parse_config,
-    model::redact::{REDACTED, is_sensitive},
+    model::text::redact::{REDACTED, is_sensitive},
 };
 
 /// Fields that hold arbitrary user input.

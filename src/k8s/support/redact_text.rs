@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::model::{
+use crate::model::text::{
     redact::{REDACTED, redacted, without_audit_entries},
     sanitize::is_hostile,
 };

@@ -8,7 +8,7 @@ use super::labels::Labels;
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
     model::{
-        storage::innermost,
+        config::storage::innermost,
         trial::{Design, Route},
     },
 };

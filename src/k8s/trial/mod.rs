@@ -43,18 +43,21 @@ use super::{
 };
 use crate::{
     model::{
-        audit_device::AuditDevice,
-        destination::Address,
+        config::{
+            audit_device::AuditDevice, destination::Address, setting::Digest, storage::innermost,
+        },
+        kube::{
+            other_container::{ContainerKind, OtherContainer},
+            probe::{ProbeRun, Target},
+            workload::{self, ContainerState},
+        },
         names::PodName,
-        other_container::{ContainerKind, OtherContainer},
-        probe::{ProbeRun, Target},
-        redact::{REDACTED, redacted, without_audit_entries},
-        sanitize::without_escapes,
-        setting::Digest,
-        storage::innermost,
+        text::{
+            redact::{REDACTED, redacted, without_audit_entries},
+            sanitize::without_escapes,
+        },
         trial::{self, Control, Design, Stage, Witness},
         version::Version,
-        workload::{self, ContainerState},
     },
     ports::{
         Clock, PortError, WriteMode,

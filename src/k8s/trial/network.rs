@@ -18,10 +18,12 @@ use super::manifest::LABEL;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean},
     model::{
-        change::Aspect,
-        destination::{Address, Destination, Purpose},
-        plugin_settings::Contents,
-        server_config::Server,
+        config::{
+            change::Aspect,
+            destination::{Address, Destination, Purpose},
+            plugin_settings::Contents,
+            server_config::Server,
+        },
         trial::{Design, Outcome, Reach, Route, Stage, Symptom, Witness},
     },
     ports::Clock,

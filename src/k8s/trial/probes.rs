@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     model::{
-        probe::{Probe, ProbeRun, Target},
+        kube::probe::{Probe, ProbeRun, Target},
         trial::Design,
     },
     ports::{Clock, PortError},
@@ -87,7 +87,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::probe::ProbeKind;
+    use crate::model::kube::probe::ProbeKind;
 
     #[test]
     fn only_a_whole_number_is_a_port() {

@@ -9,8 +9,7 @@ use super::manifest::Selection;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
     model::{
-        audit_device::AuditDevice,
-        server_config::ServerConfig,
+        config::{audit_device::AuditDevice, server_config::ServerConfig},
         trial::{Design, Outcome, Stage, Symptom},
     },
     ports::Clock,

@@ -13,7 +13,7 @@ use crate::{
         names::core_path,
     },
     model::{
-        claim::{FoundClaim, MountedClaim},
+        kube::claim::{FoundClaim, MountedClaim},
         names::{PodName, Pool},
         rights::ReplaceableStorage,
     },

@@ -10,7 +10,8 @@ use crate::{
         names::{MAINTENANCE, core_path},
     },
     model::{
-        cluster::Cluster, config_file::ConfigFile, names::ResourceVersion, sanitize::sanitized,
+        blue_green::config_file::ConfigFile, cluster::Cluster, names::ResourceVersion,
+        text::sanitize::sanitized,
     },
     ports::{Clock, PortError},
 };

@@ -7,9 +7,9 @@ use k8s_openapi::api::discovery::v1::{Endpoint as Stored, EndpointSlice};
 use crate::{
     k8s::client::fields::LONGEST,
     model::{
+        blue_green::public_service::Endpoint,
         names::{PodName, PodRef},
-        public_service::Endpoint,
-        sanitize::sanitized,
+        text::sanitize::sanitized,
     },
 };
 

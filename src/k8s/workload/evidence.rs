@@ -11,11 +11,11 @@ use crate::{
         names::CONTAINER,
     },
     model::{
-        other_container::OtherContainer,
-        redact::{redacted, without_audit_entries},
-        sanitize::without_escapes,
-        warning::Warning,
-        workload,
+        kube::{other_container::OtherContainer, warning::Warning, workload},
+        text::{
+            redact::{redacted, without_audit_entries},
+            sanitize::without_escapes,
+        },
     },
     ports::{Clock, PodEvidence},
 };

@@ -13,11 +13,13 @@ use super::liveness;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
     model::{
-        chart_hold::ChartHold,
-        kube_node::{KubeNode, Nodes},
+        kube::{
+            chart_hold::ChartHold,
+            kube_node::{KubeNode, Nodes},
+            workload::LastExit,
+        },
         names::PodName,
-        validity::Validity,
-        workload::LastExit,
+        server::validity::Validity,
     },
     ports::{Clock, Freshness, PortError, examine::ExamineKube},
 };

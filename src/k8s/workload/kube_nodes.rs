@@ -12,7 +12,7 @@ use crate::{
             wire,
         },
     },
-    model::kube_node::{KubeNode, Nodes},
+    model::kube::kube_node::{KubeNode, Nodes},
     ports::{Clock, PortError},
 };
 

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use k8s_openapi::api::core::v1::{Container, Probe};
 
-use crate::model::{fact::Fact, redact::redacted, sanitize::sanitized};
+use crate::model::{
+    fact::Fact,
+    text::{redact::redacted, sanitize::sanitized},
+};
 
 /// The status that `sys/health` returns for a sealed server, unless the query sets `sealedcode`
 /// (`docs/facts/openbao.md` O13).

@@ -10,7 +10,7 @@ use crate::{
         client::wire::MANAGER,
         names::{APPLIED_SPEC, PAUSE_REQUESTED},
     },
-    model::{record::RunRecord, sanitize::sanitized},
+    model::{run::record::RunRecord, text::sanitize::sanitized},
 };
 
 /// The field manager of the operator's rolling upgrade. After a stuck upgrade, it owns the whole

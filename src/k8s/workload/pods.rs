@@ -19,10 +19,12 @@ use crate::{
         names::CONTAINER,
     },
     model::{
+        kube::{
+            other_container::{ContainerKind, OtherContainer},
+            workload::{self, ContainerState, Disruption},
+        },
         names::{PodName, PodRef},
-        other_container::{ContainerKind, OtherContainer},
-        sanitize::sanitized,
-        workload::{self, ContainerState, Disruption},
+        text::sanitize::sanitized,
     },
 };
 

@@ -14,8 +14,8 @@ use crate::{
         client::{errors::clean, quantity},
     },
     model::{
+        kube::room::{Limit, Quota, Room},
         names::PodName,
-        room::{Limit, Quota, Room},
     },
     ports::{Clock, Freshness, PortError},
 };

@@ -22,8 +22,8 @@ use crate::{
         names::is_name,
     },
     model::{
-        redact::redacted,
-        runner::{self, Exit, JobEnd, JobKind, JobPod, PodState, Runner, Timer},
+        kube::runner::{self, Exit, JobEnd, JobKind, JobPod, PodState, Runner, Timer},
+        text::redact::redacted,
     },
     ports::Clock,
 };

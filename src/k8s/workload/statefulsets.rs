@@ -21,10 +21,12 @@ use crate::{
     },
     model::{
         cluster::Cluster,
+        kube::{
+            retention::{ClaimPolicy, ClaimRetention},
+            workload::{Rendered, UpdateStrategy, Workload},
+        },
         names::{Pool, ResourceVersion},
-        retention::{ClaimPolicy, ClaimRetention},
-        sanitize::sanitized,
-        workload::{Rendered, UpdateStrategy, Workload},
+        text::sanitize::sanitized,
     },
     ports::PortError,
 };

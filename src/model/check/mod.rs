@@ -1,7 +1,12 @@
 //! The IDs of the preflight checks, and the rules that their table gives them.
 
+pub mod finding;
+pub mod missing_flag;
+pub(crate) mod one_way_limit;
+pub mod remark;
 mod rules;
 mod table;
+pub mod waiver;
 
 use std::{
     collections::BTreeSet,
@@ -16,7 +21,7 @@ pub(crate) use self::{
     rules::{Check, Excuse, Need, Scope, Waivable, When},
     table::check_functions,
 };
-use super::sanitize::sanitized;
+use crate::model::text::sanitize::sanitized;
 
 /// Declares the table. The model cannot name the functions, so `decide` expands `check_functions!`.
 macro_rules! checks {

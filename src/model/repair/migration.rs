@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    store::{Store, StoreKind},
+    config::store::{Store, StoreKind},
     version::Version,
 };
 

@@ -16,11 +16,11 @@ pub(crate) use self::{
     step::{Restart, Stage, Step},
     volume::{Claim, ClaimState, FileOperation, OldClaim, Usage, Volume},
 };
-use super::{
-    command::Command,
+use crate::model::{
+    advice::command::Command,
+    config::store::Store,
     names::{ClusterRef, PodName, PodRef, is_name},
-    record::SnapshotRecord,
-    store::Store,
+    run::record::SnapshotRecord,
     version::Version,
 };
 

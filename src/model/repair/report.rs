@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::Step;
-use crate::model::{names::PodName, next_step::NextStep, record::SnapshotRecord};
+use crate::model::{advice::next_step::NextStep, names::PodName, run::record::SnapshotRecord};
 
 /// The progress of a repair.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,7 +50,7 @@ pub struct Report {
     pub(crate) unchecked: Vec<String>,
     /// The storage that a migration creates.
     #[serde(skip)]
-    pub(crate) destination: Option<crate::model::store::Store>,
+    pub(crate) destination: Option<crate::model::config::store::Store>,
 }
 
 /// The state that one server reported before the repair.

@@ -1,6 +1,6 @@
 //! The Roles that one account needs.
 
-use crate::model::{names::ClusterRef, platform::ApiGroup, setting::ConfigSources, trial};
+use crate::model::{config::setting::ConfigSources, names::ClusterRef, platform::ApiGroup, trial};
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 

@@ -6,8 +6,8 @@ use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
+    text::yaml::{self, YamlError},
     version::Version,
-    yaml::{self, YamlError},
 };
 
 /// The contents of one version data file. Unknown fields are rejected, because ignoring a fact

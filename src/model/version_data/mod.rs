@@ -14,7 +14,7 @@ use jiff::civil::Date;
 
 pub(crate) use self::format::Feature;
 use self::format::{Advisories, BadMigration, BehaviorChange, DiscontinuedImages, Facts, Removal};
-use super::{image, version::Version, yaml::YamlError};
+use crate::model::{image, text::yaml::YamlError, version::Version};
 
 static BUILT_IN: LazyLock<VersionData> = LazyLock::new(|| {
     let facts = Facts::parse(include_str!("openbao.yaml"));
@@ -40,7 +40,12 @@ impl Default for VersionData {
 
 impl fmt::Display for VersionData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", super::remark::DATA_DATE, self.as_of())?;
+        write!(
+            f,
+            "{} {}",
+            crate::model::check::remark::DATA_DATE,
+            self.as_of()
+        )?;
         let mut file = self.file.iter();
         file.try_for_each(|file| write!(f, ", with {}", file.display()))
     }

@@ -16,12 +16,11 @@ pub mod write;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
+    advice::next_step::{self, NextStep},
+    check::finding::Finding,
     exit_code::ExitCode,
-    finding::Finding,
-    halt::Halt,
     names::ClusterRef,
-    next_step::{self, NextStep},
-    plan::Plan,
+    run::{halt::Halt, plan::Plan},
     version::Version,
 };
 

@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
-    blue_green::Colour,
+    blue_green::status::Colour,
+    kube::workload::{ContainerState, Pod, Workload},
     names::{PodName, Pool},
-    node::{Health, NodeView},
     observation::Observation,
+    server::node::{Health, NodeView},
     version::Version,
-    workload::{ContainerState, Pod, Workload},
 };
 
 /// The status of one pod.

@@ -8,16 +8,13 @@ use serde::{Deserialize, Serialize};
 use crate::{
     event::{Event, EventKind, PodTimings},
     model::{
-        action::Action,
+        advice::next_step::{self, NextStep},
+        check::finding::{Finding, Verdict},
         cluster_health::ClusterHealth,
         exit_code::ExitCode,
-        finding::{Finding, Verdict},
-        halt::Halt,
-        intent::Order,
         names::{ClusterRef, PodName},
-        next_step::{self, NextStep},
-        record::SnapshotRecord,
         repair::Report,
+        run::{action::Action, halt::Halt, intent::Order, record::SnapshotRecord},
         version::Version,
     },
 };
@@ -340,7 +337,7 @@ impl UpgradeResult {
 
 #[cfg(test)]
 mod tests {
-    use crate::model::halt::HaltReason;
+    use crate::model::run::halt::HaltReason;
 
     use super::*;
 

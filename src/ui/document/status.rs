@@ -4,21 +4,22 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
+    advice::next_step::{self, NextStep},
     assessment::{Assessment, ProblemId},
-    blue_green::{BlueGreenPhase, Colour},
-    blue_green_run::Until,
-    chart_hold::ALL_PODS,
+    blue_green::{
+        blue_green_run::Until,
+        revision::Revision,
+        status::{BlueGreenPhase, Colour},
+    },
     cluster::{Condition, OperationLock},
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
     explanation::Explanation,
     fact::Fact,
+    kube::chart_hold::ALL_PODS,
     names::{ClusterRef, PodName},
-    next_step::{self, NextStep},
     observation::Observation,
-    pause::PauseRequest,
-    record::RunRecord,
-    revision::Revision,
+    run::{pause::PauseRequest, record::RunRecord},
     version::Version,
 };
 

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufWriter, Write};
 
-use crate::model::{
+use crate::model::text::{
     ci_commands::{escape_json, escape_text},
     json_template::JsonTemplate,
 };
@@ -84,13 +84,14 @@ pub fn names(out: &mut dyn Write, document: &Document) -> io::Result<()> {
 mod tests {
     use crate::{
         model::{
+            check::{finding::Finding, waiver::Waiver},
             exit_code::ExitCode,
-            finding::Finding,
-            intent::Order,
             names::{ClusterRef, PodName, Pool},
-            plan::{Plan, PlanStep},
+            run::{
+                intent::Order,
+                plan::{Plan, PlanStep},
+            },
             version::Version,
-            waiver::Waiver,
         },
         ui::document::{ErrorBody, PreflightReport, UpgradePlan, UpgradeResult},
     };

@@ -4,10 +4,10 @@ use std::io::{self, Write};
 
 use crate::{
     model::{
+        advice::next_step::NextStep,
+        check::finding::{Verdict, reported},
         exit_code::ExitCode,
-        finding::{Verdict, reported},
         fleet::{CredentialUse, MemberReport, MemberState},
-        next_step::NextStep,
     },
     ui::{
         document::{FleetReport, MemberFailure},
@@ -222,7 +222,7 @@ fn write_problem(out: &mut dyn Write, look: Look, problem: &Problem<'_>) -> io::
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{finding::Finding, fleet::ClusterId, names::ClusterRef};
+    use crate::model::{check::finding::Finding, fleet::ClusterId, names::ClusterRef};
 
     #[test]
     fn identical_failures_are_shown_once_with_their_clusters() {

@@ -10,13 +10,14 @@ use jiff::Timestamp;
 use crate::{
     event::{Event, EventKind},
     model::{
-        action::Action,
-        blocker::Blocker,
-        blue_green::{BlueGreenPhase, Colour},
-        blue_green_run::BlueGreenRun,
+        blue_green::{
+            blue_green_run::BlueGreenRun,
+            revision::Revision,
+            status::{BlueGreenPhase, Colour},
+        },
         cluster_health::ClusterHealth,
         names::{ClusterRef, PodName},
-        revision::Revision,
+        run::{action::Action, blocker::Blocker},
         version::Version,
     },
 };

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use baoctl::{
     bao::{Identity, NoIdentity, NoTrust, Security, Transport, Trust},
-    model::{certificate::ServerCertificate, names::PodName},
+    model::{names::PodName, server::certificate::ServerCertificate},
     ports::{Clock, PortError},
 };
 use futures::StreamExt;

@@ -1,7 +1,11 @@
 //! OpenBao API calls: the exact requests, and how recorded responses are parsed.
 
 use baoctl::{
-    model::{names::PodName, node::NodeView, raft::Membership, version::Version},
+    model::{
+        names::PodName,
+        server::{node::NodeView, raft::Membership},
+        version::Version,
+    },
     ports::{BaoNodes, PortError},
 };
 

@@ -4,7 +4,7 @@ use std::fs;
 
 use baoctl::{
     event::{Event, EventKind},
-    model::{action::Action, record::RunRecord},
+    model::run::{action::Action, record::RunRecord},
     sim::kubernetes::{Key, Kind},
 };
 use serde_json::{Value, json};

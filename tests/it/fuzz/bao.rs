@@ -9,7 +9,11 @@ use std::{
 
 use baoctl::{
     bao::{BaoClient, Chunks, Transport, verify},
-    model::{certificate::ServerCertificate, names::PodName, node::NodeView, workload::Pod},
+    model::{
+        kube::workload::Pod,
+        names::PodName,
+        server::{certificate::ServerCertificate, node::NodeView},
+    },
     ports::{BaoNodes, PortError},
 };
 use flate2::{Compression, write::GzEncoder};

@@ -2,9 +2,11 @@
 
 use baoctl::{
     model::{
+        blue_green::{
+            green::{Green, config, statefulset},
+            revision::Revision,
+        },
         cluster::Cluster,
-        green::{Green, config, statefulset},
-        revision::Revision,
     },
     ports::{Colours, Freshness::Fresh, WriteMode::DryRun},
 };

@@ -12,12 +12,14 @@ use baoctl::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        halt::{Halt, HaltReason},
+        kube::workload::{Pod, Workload},
         names::{ClusterRef, PodName, PodRef, Pool},
-        pause::PauseRequest,
-        record::RunRecord,
+        run::{
+            halt::{Halt, HaltReason},
+            pause::PauseRequest,
+            record::RunRecord,
+        },
         survey::Permission,
-        workload::{Pod, Workload},
     },
     ports::{Checkpoints, Clock, Freshness, Leases, PortError, Progress, Workloads, WriteMode},
 };

@@ -1,7 +1,7 @@
 //! Compares the green StatefulSet that baoctl derives from blue with one recorded from the
 //! operator.
 
-use baoctl::model::{
+use baoctl::model::blue_green::{
     green::{Green, GreenError, config, has_self_init, statefulset},
     revision::Revision,
 };

@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use baoctl::{
     event::{Event, EventKind},
-    model::action::Action,
+    model::run::action::Action,
     ui::{live::LiveView, style::Look},
 };
 use serde_json::Value;

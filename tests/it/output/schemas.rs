@@ -4,7 +4,11 @@ use std::{fs, path::Path};
 
 use baoctl::{
     event::{Event, EventKind},
-    model::{action::Action, exit_code::ExitCode, names::PodName, record::RunRecord},
+    model::{
+        exit_code::ExitCode,
+        names::PodName,
+        run::{action::Action, record::RunRecord},
+    },
     ui::document::{Document, PodRole, PodStatus, UpgradePlan, UpgradeStatus},
 };
 use jsonschema::Validator;

@@ -12,7 +12,7 @@ use std::{
 
 use baoctl::{
     cli::Cli,
-    model::{exit_code::ExitCode, record::RunRecord},
+    model::{exit_code::ExitCode, run::record::RunRecord},
 };
 use clap::CommandFactory as _;
 use serde_json::{Value, json};

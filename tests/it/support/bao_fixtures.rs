@@ -13,9 +13,9 @@ use std::{
 use baoctl::{
     bao::{BaoClient, Chunks, Jwt, TokenSource, Transport},
     model::{
-        certificate::ServerCertificate,
+        kube::workload::Pod,
         names::{PodName, PodRef},
-        workload::Pod,
+        server::certificate::ServerCertificate,
     },
     ports::{Clock, PortError},
 };

@@ -12,7 +12,7 @@ use std::{
 
 use baoctl::{
     bao::{Security, ServerNames, TlsTransport, Transport, Trust},
-    model::workload::Pod,
+    model::kube::workload::Pod,
     ports::{Clock, Dial, PortError, Stream},
 };
 use http::{Method, Request, StatusCode};

@@ -7,7 +7,7 @@ use std::{
     sync::Mutex,
 };
 
-use baoctl::model::{blue_green::Colour, halt::HaltReason};
+use baoctl::model::{blue_green::status::Colour, run::halt::HaltReason};
 use stateright::{Model, Property};
 
 use super::{

@@ -2,7 +2,7 @@
 
 use baoctl::{
     decide::{Decision, facts::limits::START_TIMEOUT, strategy, world::World as Given},
-    model::{
+    model::run::{
         action::{Action, ColourPart, MemberChange},
         halt::HaltReason,
     },
@@ -89,12 +89,12 @@ impl Drive {
         let record = state.record.unwrap_or(super::state::Record {
             newest: state.green_led,
             cut_over: true,
-            abandoned: state.current == baoctl::model::blue_green::Colour::Blue,
+            abandoned: state.current == baoctl::model::blue_green::status::Colour::Blue,
         });
         let run = self.fixed.run(record);
         let decision = strategy::decide(&Given {
             run: &run,
-            driver_change: baoctl::model::intent::DriverChange::None,
+            driver_change: baoctl::model::run::intent::DriverChange::None,
             start_timeout: START_TIMEOUT,
             observed: &observed,
             history: &history,

@@ -6,11 +6,11 @@ use std::time::Duration;
 use baoctl::{
     decide::{Decision, observed::history::History},
     model::{
-        action::{Action, MemberChange},
-        blue_green::Colour,
+        blue_green::status::Colour,
         fact::Fact,
         names::PodName,
         observation::Observation,
+        run::action::{Action, MemberChange},
     },
 };
 
@@ -79,8 +79,9 @@ impl Mutant {
                 }
             }
             Self::TakesSilenceForHealth => {
-                let standby =
-                    |node: &&baoctl::model::node::NodeView| node.is_unsealed() && !node.is_active();
+                let standby = |node: &&baoctl::model::server::node::NodeView| {
+                    node.is_unsealed() && !node.is_active()
+                };
                 let Some(well) = observed.nodes.values().find(standby).cloned() else {
                     return;
                 };

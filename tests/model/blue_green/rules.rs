@@ -1,6 +1,6 @@
 //! The invariants, checked against the model's actual state and independently of `decide`.
 
-use baoctl::model::{action::MemberChange, blue_green::Colour, raft::quorum};
+use baoctl::model::{blue_green::status::Colour, run::action::MemberChange, server::raft::quorum};
 
 use super::{
     state::{Act, Member, Node, Part, Phase, Record, Rule, Set, State, at},

@@ -1,6 +1,6 @@
 //! The state of the blue/green model.
 
-use baoctl::model::{action::MemberChange, blue_green::Colour};
+use baoctl::model::{blue_green::status::Colour, run::action::MemberChange};
 
 use crate::state::Why;
 

@@ -1,6 +1,6 @@
 //! The state transitions that baoctl does not cause: Raft, autopilot, time and faults.
 
-use baoctl::model::{blue_green::Colour, raft::quorum};
+use baoctl::model::{blue_green::status::Colour, server::raft::quorum};
 
 use super::{
     state::{Member, Phase, Rule, State},

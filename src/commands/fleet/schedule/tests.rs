@@ -22,12 +22,12 @@ use crate::{
     engine::StopReason,
     k8s::{JobState, WaveJob},
     model::{
+        advice::next_step::NextStep,
         fleet::{
             FleetStrategy,
             MemberState::{Failed, Pending, Stopped, Unhealthy as Sick, UpToDate, Upgraded},
         },
-        next_step::NextStep,
-        pause::PauseRequest,
+        run::pause::PauseRequest,
     },
     sim::executor::Pace,
     ui::document::{Document, UpgradePlan, UpgradeResult},

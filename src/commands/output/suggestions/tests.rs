@@ -6,7 +6,11 @@ use super::*;
 use crate::{
     cli::typed::tests::assert_parses,
     decide::{diagnosis::advice::Halted, example::Example, facts::limits::START_TIMEOUT},
-    model::{fact::Fact, halt::HaltReason, names::PodName, record::RunRecord},
+    model::{
+        fact::Fact,
+        names::PodName,
+        run::{halt::HaltReason, record::RunRecord},
+    },
 };
 
 impl Suggestions {

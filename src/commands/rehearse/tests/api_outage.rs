@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::cluster::Cluster;
-use crate::{commands::rehearse::command_line::Purpose, model::halt::HaltReason};
+use crate::{commands::rehearse::command_line::Purpose, model::run::halt::HaltReason};
 
 /// The outage begins 3 s into the run, and the run announces that it waits for 120 s.
 const DEADLINE: u64 = 123;

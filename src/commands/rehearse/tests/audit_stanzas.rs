@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     cli::trial::TrialArgs,
-    model::{finding::Verdict, rights::Purpose},
+    model::{check::finding::Verdict, rights::Purpose},
     sim::kubernetes::{Key, Kind},
 };
 

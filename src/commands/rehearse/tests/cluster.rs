@@ -26,8 +26,8 @@ use crate::{
     engine::{Stop, StopReason, examine::Occasion},
     k8s::Manifests,
     model::{
-        evidence::Evidence, exit_code::ExitCode, finding::Finding, observation::Observation,
-        plan::Plan,
+        check::finding::Finding, evidence::Evidence, exit_code::ExitCode, observation::Observation,
+        run::plan::Plan,
     },
     ports::Clock as _,
     sim::{

@@ -13,12 +13,12 @@ use super::{
 use crate::{
     commands::rehearse::{command_line::Purpose, process::USER, snapshot_file::SnapshotFile},
     model::{
+        blue_green::revision::Revision,
+        check::finding::Verdict,
         exit_code::ExitCode,
-        finding::Verdict,
-        record::RunRecord,
         repair::Repair,
-        revision::Revision,
         rights::{Role, Rule},
+        run::record::RunRecord,
     },
     sim::{
         executor::Ended,

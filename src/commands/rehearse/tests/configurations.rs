@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::cluster::{Cluster, DONE, REFUSED};
 use crate::{
     commands::rehearse::command_line::Purpose,
-    model::{exit_code::ExitCode, finding::Verdict, halt::HaltReason},
+    model::{check::finding::Verdict, exit_code::ExitCode, run::halt::HaltReason},
     sim::{
         executor::Ended,
         kubernetes::{Key, Kind},

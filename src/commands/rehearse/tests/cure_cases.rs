@@ -10,7 +10,7 @@ use super::{
     everyday::{UPGRADE, installed, pipeline, restarts},
 };
 use crate::{
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{exit_code::ExitCode, run::halt::HaltReason},
     sim::{
         crash::{CrashPoint, Side},
         executor::Ended,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::cluster::{Cluster, KILLED};
 use crate::{
     commands::rehearse::{command_line::Purpose, process::USER},
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{exit_code::ExitCode, run::halt::HaltReason},
     sim::{
         executor::Ended,
         kubernetes::{Key, Kind},

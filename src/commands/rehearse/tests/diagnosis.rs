@@ -7,7 +7,7 @@ use serde_json::json;
 use super::cluster::{Cluster, DONE, KILLED, REFUSED};
 use crate::{
     commands::rehearse::command_line::Purpose,
-    model::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
+    model::advice::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
     sim::{fault::Fault, kubernetes::Kind, repair::Scratch},
     ui::document::Document,
 };

@@ -11,7 +11,7 @@ use crate::{
         rbac::{Account, for_cluster},
         rehearse::process::USER,
     },
-    model::{assessment::ProblemId, remark, rights::Purpose},
+    model::{assessment::ProblemId, check::remark, rights::Purpose},
     sim::{
         kubernetes::{Key, Kind},
         repair::Scratch,

@@ -34,7 +34,7 @@ fn operator() -> Cluster {
 }
 
 fn strike(world: &mut World, fault: &str) {
-    world.strike(&crate::model::yaml::read(fault).expect(fault));
+    world.strike(&crate::model::text::yaml::read(fault).expect(fault));
 }
 
 fn delete_headless_service(world: &mut World) {

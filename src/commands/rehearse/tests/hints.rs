@@ -6,7 +6,7 @@ use regex::Regex;
 
 use crate::{
     cli::typed::accepts,
-    model::command::Command,
+    model::advice::command::Command,
     ui::document::{Document, ErrorBody},
 };
 

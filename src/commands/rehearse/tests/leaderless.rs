@@ -10,7 +10,7 @@ use super::{
     cluster::{Cluster, DONE, KILLED, REFUSED},
 };
 use crate::{
-    model::halt::HaltReason,
+    model::run::halt::HaltReason,
     sim::kubernetes::{Key, Kind},
 };
 

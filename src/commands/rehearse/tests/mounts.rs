@@ -3,7 +3,7 @@
 use super::cluster::{Cluster, DONE};
 use crate::{
     commands::rehearse::command_line::Purpose,
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{exit_code::ExitCode, run::halt::HaltReason},
     sim::executor::Ended,
     ui::document::PodRole,
 };

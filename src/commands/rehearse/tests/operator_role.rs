@@ -7,7 +7,9 @@ use super::{
     cluster::{Cluster, DONE, REFUSED},
 };
 use crate::{
-    model::{exit_code::ExitCode, finding::Verdict, halt::HaltReason, version::Version},
+    model::{
+        check::finding::Verdict, exit_code::ExitCode, run::halt::HaltReason, version::Version,
+    },
     sim::{executor::Ended, servers::ServersShape},
 };
 

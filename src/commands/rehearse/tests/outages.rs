@@ -8,7 +8,7 @@ use crate::{
         AFTERMATH,
         command_line::{Purpose, command_line},
     },
-    model::halt::HaltReason,
+    model::run::halt::HaltReason,
     sim::oracle::Ending,
 };
 

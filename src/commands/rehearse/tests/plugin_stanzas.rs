@@ -7,7 +7,7 @@ use super::{
     configurations::{RAFT, chart},
 };
 use crate::{
-    model::finding::Verdict::{Fail, Pass, Warn},
+    model::check::finding::Verdict::{Fail, Pass, Warn},
     sim::kubernetes::{Key, Kind},
 };
 

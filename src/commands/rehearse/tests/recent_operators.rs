@@ -13,7 +13,7 @@ use super::{
     cluster::{Cluster, DONE, REFUSED},
 };
 use crate::{
-    model::{exit_code::ExitCode, halt::HaltReason},
+    model::{exit_code::ExitCode, run::halt::HaltReason},
     sim::{
         executor::Ended,
         kubernetes::{Key, Kind},

@@ -11,7 +11,8 @@ use crate::{
         rehearse::{command_line::Purpose, process::USER},
     },
     model::{
-        assessment::ProblemId, exit_code::ExitCode, halt::HaltReason, next_step::NextStep, rights,
+        advice::next_step::NextStep, assessment::ProblemId, exit_code::ExitCode, rights,
+        run::halt::HaltReason,
     },
     sim::{
         crash::Side,

@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, DONE, REFUSED};
 use crate::{
-    model::seal_service::EVIDENCE_LASTS,
+    model::config::seal_service::EVIDENCE_LASTS,
     sim::servers::{Release, scripted::Scripted},
 };
 

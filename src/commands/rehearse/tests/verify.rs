@@ -25,8 +25,10 @@ use crate::{
     event::{Event, EventKind},
     model::{
         exit_code::ExitCode,
-        halt::{Halt, HaltReason},
-        verification::VerifyContext,
+        run::{
+            halt::{Halt, HaltReason},
+            verification::VerifyContext,
+        },
     },
     ports::{Execution, VerifyCommand},
     sim::{

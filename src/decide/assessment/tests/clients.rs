@@ -9,10 +9,12 @@ use crate::{
     decide::facts::members,
     model::{
         explanation::Cause,
-        kube_node::KubeNode,
-        service::{ACTIVE_LABEL, Service},
-        warning::Warning,
-        workload::LastExit,
+        kube::{
+            kube_node::KubeNode,
+            service::{ACTIVE_LABEL, Service},
+            warning::Warning,
+            workload::LastExit,
+        },
     },
 };
 

@@ -4,10 +4,12 @@ use jiff::SignedDuration;
 
 use super::*;
 use crate::model::{
-    node::UnsealKeys,
-    pending_change::{Difference, Pending, TemplateDifference},
-    setting::ChartCopy,
-    workload::{ContainerState, LastExit, Pod},
+    config::{
+        pending_change::{Difference, Pending, TemplateDifference},
+        setting::ChartCopy,
+    },
+    kube::workload::{ContainerState, LastExit, Pod},
+    server::node::UnsealKeys,
 };
 
 impl Case {

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use super::*;
 use crate::model::{
-    kube_node::KubeNode,
-    pending_change::{Difference, Pending, TemplateDifference},
-    server_config::{self, SealStatus, ServerConfig},
-    setting::ChartCopy,
-    workload::Pod,
+    config::{
+        pending_change::{Difference, Pending, TemplateDifference},
+        server_config::{self, SealStatus, ServerConfig},
+        setting::ChartCopy,
+    },
+    kube::{kube_node::KubeNode, workload::Pod},
 };
 
 impl Case {

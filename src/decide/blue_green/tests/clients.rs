@@ -5,7 +5,9 @@ use std::time::Duration;
 use super::{codes, stage::Stage};
 use crate::{
     decide::{Decision, strategy::safe_point::safe_point},
-    model::{action::Action, fact::Fact, node::NodeView, revision::Revision},
+    model::{
+        blue_green::revision::Revision, fact::Fact, run::action::Action, server::node::NodeView,
+    },
 };
 
 #[test]

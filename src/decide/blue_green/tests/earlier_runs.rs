@@ -5,7 +5,11 @@ use super::{
     stage::{CONFIG, Stage, file, volumes},
 };
 use crate::decide::Decision;
-use crate::model::{action::Action, blue_green_run::Until, fact::Fact, halt::HaltReason};
+use crate::model::{
+    blue_green::blue_green_run::Until,
+    fact::Fact,
+    run::{action::Action, halt::HaltReason},
+};
 
 #[test]
 fn terminating_leftover_volumes_make_the_run_wait() {

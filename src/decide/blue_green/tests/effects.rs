@@ -4,15 +4,15 @@ use super::hook::job;
 use super::stage::{Stage, file, set, volumes};
 use crate::decide::example_parts::{node, peer};
 use crate::model::{
-    action::{Action, ColourPart, MemberChange},
-    blue_green::BlueGreenPhase,
+    blue_green::{hook::HookState, revision::Revision, status::BlueGreenPhase},
     cluster::OperationLock,
     fact::Fact,
-    hook::HookState,
+    kube::workload::{Pod, Workload},
     names::PodName,
-    record::RunRecord,
-    revision::Revision,
-    workload::{Pod, Workload},
+    run::{
+        action::{Action, ColourPart, MemberChange},
+        record::RunRecord,
+    },
 };
 
 impl Stage {
@@ -46,8 +46,8 @@ impl Stage {
             }
             Action::WriteVoterConfig { .. } => {
                 let file = self.parts().green_config.as_mut().expect("green's");
-                file.text =
-                    crate::model::green::voter_config(&file.text, "prod").expect("a change");
+                file.text = crate::model::blue_green::green::voter_config(&file.text, "prod")
+                    .expect("a change");
             }
             Action::CreateStatefulSet { .. } => self.green_comes_up(),
             Action::ChangeMember { member, change, .. } => match change {

@@ -7,15 +7,18 @@ use super::{
 use crate::{
     decide::{Decision, diagnosis::obstacles::obstacles, example::image},
     model::{
-        action::{Action, MemberChange},
-        blue_green::BlueGreenPhase,
-        blue_green_run::Until,
+        blue_green::{blue_green_run::Until, status::BlueGreenPhase},
         cluster::ClusterSpec,
         fact::Fact,
-        halt::HaltReason,
         names::PodName,
-        node::NodeView,
-        raft::{Peer, quorum},
+        run::{
+            action::{Action, MemberChange},
+            halt::HaltReason,
+        },
+        server::{
+            node::NodeView,
+            raft::{Peer, quorum},
+        },
     },
 };
 
@@ -268,7 +271,7 @@ fn a_reverted_spec_version_or_image_halts_the_run() {
             "{decision:?}"
         );
         // The advice must include the patch command, or a resumed run would halt again.
-        let lines = crate::model::next_step::lines(&obstacles(
+        let lines = crate::model::advice::next_step::lines(&obstacles(
             None,
             &stage.world.run,
             &stage.world.observed,

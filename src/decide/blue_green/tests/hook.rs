@@ -5,13 +5,14 @@ use std::time::Duration;
 use super::{codes, index, stage::Stage};
 use crate::decide::{Decision, example::start};
 use crate::model::{
-    action::Action,
-    blue_green::PromotionHook,
-    blue_green_run::Until,
+    blue_green::{
+        blue_green_run::Until,
+        hook::{HookJob, HookState},
+        status::PromotionHook,
+    },
     fact::Fact,
-    halt::HaltReason,
-    hook::{HookJob, HookState},
     names::ResourceVersion,
+    run::{action::Action, halt::HaltReason},
 };
 
 /// A hook Job that belongs to `run` and is in `state`.

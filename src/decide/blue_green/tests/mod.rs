@@ -12,7 +12,7 @@ mod stuck;
 mod unsafe_to_stop;
 
 use crate::decide::Decision;
-use crate::model::blocker::Blocker;
+use crate::model::run::blocker::Blocker;
 
 fn codes(decision: &Decision) -> Vec<&'static str> {
     match decision {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::stage::Stage;
 use crate::{
     decide::{Decision, blue_green::disown_commands},
-    model::{
+    model::run::{
         action::{Action, ColourPart},
         blocker::Blocker,
         halt::HaltReason,

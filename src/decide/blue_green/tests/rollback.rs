@@ -3,11 +3,12 @@
 use super::stage::Stage;
 use crate::decide::Decision;
 use crate::model::{
-    action::{Action, MemberChange},
-    blue_green::BlueGreenStatus,
-    blue_green_run::Until,
+    blue_green::{blue_green_run::Until, status::BlueGreenStatus},
     fact::Fact,
-    halt::HaltReason,
+    run::{
+        action::{Action, MemberChange},
+        halt::HaltReason,
+    },
 };
 
 #[test]

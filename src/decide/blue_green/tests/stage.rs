@@ -8,18 +8,22 @@ use crate::decide::{
     example_parts::{blue_green_run, node, peer, pod},
 };
 use crate::model::{
-    blue_green::BlueGreenStatus,
-    blue_green_run::BlueGreenRun,
-    colour_parts::ColourParts,
-    config_file::ConfigFile,
+    blue_green::{
+        blue_green_run::BlueGreenRun,
+        colour_parts::ColourParts,
+        config_file::ConfigFile,
+        public_service::{Endpoint, PublicService},
+        revision::Revision,
+        status::BlueGreenStatus,
+    },
     fact::Fact,
-    intent::Order,
+    kube::{
+        volume::Volume,
+        workload::{UpdateStrategy, Workload},
+    },
     names::{PodName, ResourceVersion},
-    public_service::{Endpoint, PublicService},
-    raft::{Autopilot, Membership},
-    revision::Revision,
-    volume::Volume,
-    workload::{UpdateStrategy, Workload},
+    run::intent::Order,
+    server::raft::{Autopilot, Membership},
 };
 
 /// The example cluster with a blue and a green revision.
@@ -256,7 +260,7 @@ pub(super) fn set(revision: &Revision, version: &str) -> Workload {
         replicas: 3,
         strategy: UpdateStrategy::OnDelete,
         ordered_ready: true,
-        retention: crate::model::retention::ClaimRetention::default(),
+        retention: crate::model::kube::retention::ClaimRetention::default(),
         image: Some(image(version)),
         current_revision: format!("prod-{version}"),
         update_revision: format!("prod-{version}"),

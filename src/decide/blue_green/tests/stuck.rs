@@ -3,7 +3,7 @@
 use super::stage::Stage;
 use crate::{
     decide::Decision,
-    model::{action::Action, blue_green_run::Until},
+    model::{blue_green::blue_green_run::Until, run::action::Action},
 };
 
 #[test]

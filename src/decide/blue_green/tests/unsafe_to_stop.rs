@@ -3,7 +3,7 @@
 use super::stage::Stage;
 use crate::{
     decide::{Decision, operator::safe_to_unpause, strategy::safe_point::safe_point},
-    model::{action::Action, fact::Fact},
+    model::{fact::Fact, run::action::Action},
 };
 
 fn safe(stage: &Stage) -> bool {

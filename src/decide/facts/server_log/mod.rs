@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use self::table::{BROKEN, CORRUPT, FAMILIES, NOT_INITIALIZED};
-use crate::model::{audit_device::AuditDevice, log_cause::LogCause};
+use crate::model::{config::audit_device::AuditDevice, log_cause::LogCause};
 
 /// Why a server exited or cannot lead, with the log line that shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -392,7 +392,7 @@ pub(crate) fn latest_errors(log: &[String], with_last_lines: bool) -> Vec<&str> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{halt_cause::HaltCause, redact::redacted};
+    use crate::model::{run::halt_cause::HaltCause, text::redact::redacted};
 
     fn of(line: &str) -> Option<&'static str> {
         let log = [

@@ -2,11 +2,13 @@
 
 use super::{Healthy, Mutation};
 use crate::model::{
-    action::{Action, Hold, ReleaseBy},
+    check::finding::Verdict,
     fact::Fact,
-    finding::Verdict,
-    intent::{Order, StepDownVia},
     names::{PodName, PodRef, Pool},
+    run::{
+        action::{Action, Hold, ReleaseBy},
+        intent::{Order, StepDownVia},
+    },
     survey::{DryRun, Login},
 };
 
@@ -307,7 +309,7 @@ fn a_root_token_is_refused_with_short_commands_that_create_another() {
     });
     assert_eq!(finding.verdict, Verdict::Fail);
     assert_eq!(
-        crate::model::next_step::commands(&finding.next_steps),
+        crate::model::advice::next_step::commands(&finding.next_steps),
         [
             "baoctl upgrade vault/prod",
             "baoctl rbac --openbao-policy",

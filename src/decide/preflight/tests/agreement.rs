@@ -9,10 +9,10 @@ use crate::{
         preflight::without_change,
     },
     model::{
+        advice::next_step::NextStep,
         assessment::{Problem, ProblemId, Severity},
-        finding::Finding,
-        halt::{Halt, HaltReason},
-        next_step::NextStep,
+        check::finding::Finding,
+        run::halt::{Halt, HaltReason},
     },
 };
 

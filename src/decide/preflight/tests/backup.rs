@@ -6,8 +6,11 @@ use super::{Healthy, each_is};
 use crate::{
     decide::example::start,
     model::{
-        cluster::Backup, fact::Fact, finding::Verdict, names::PodName, node::NodeView,
-        raft::Autopilot,
+        check::finding::Verdict,
+        cluster::Backup,
+        fact::Fact,
+        names::PodName,
+        server::{node::NodeView, raft::Autopilot},
     },
 };
 

@@ -2,11 +2,12 @@
 
 use super::Healthy;
 use crate::model::{
-    connection_failure::ConnectionFailure,
+    check::{
+        finding::{Finding, Verdict, reported},
+        waiver::Waiver,
+    },
     fact::Fact,
-    finding::{Finding, Verdict, reported},
-    node::NodeView,
-    waiver::Waiver,
+    server::{connection_failure::ConnectionFailure, node::NodeView},
 };
 
 const WRONG_NAME: &str = "the certificate is not valid for bao.example";

@@ -5,16 +5,20 @@ use std::time::Duration;
 use super::{Healthy, Mutation, each_is};
 use crate::decide::{example::image, example_parts::blue_green_run};
 use crate::model::{
-    blue_green::PromotionHook,
-    blue_green_run::Until,
-    colour_parts::ColourParts,
+    blue_green::{
+        blue_green_run::Until,
+        colour_parts::ColourParts,
+        hook::{HookJob, HookState},
+        revision::Revision,
+        status::PromotionHook,
+    },
+    check::finding::Verdict,
     fact::Fact,
-    finding::Verdict,
-    hook::{HookJob, HookState},
+    kube::{
+        room::{Limit, Quota, Room},
+        volume::Volume,
+    },
     names::ResourceVersion,
-    revision::Revision,
-    room::{Limit, Quota, Room},
-    volume::Volume,
 };
 
 /// Sets up an idle blue cluster and a blue/green run to 2.7.2.

@@ -5,15 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     decide::example::Example,
     model::{
-        backends::{Backend, Backends},
+        check::finding::Verdict::{Fail, Pass, Unknown, Warn},
+        config::{
+            plugin_settings::{Binary, Checksum, Stanza},
+            server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
+            storage::{Backing, Mount},
+        },
         fact::Fact,
-        finding::Verdict::{Fail, Pass, Unknown, Warn},
+        kube::service::{ACTIVE_LABEL, Service},
         names::PodName,
-        plugin_settings::{Binary, Checksum, Stanza},
-        raft::Membership,
-        server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
-        service::{ACTIVE_LABEL, Service},
-        storage::{Backing, Mount},
+        server::{
+            backends::{Backend, Backends},
+            raft::Membership,
+        },
     },
 };
 

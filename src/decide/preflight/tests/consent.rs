@@ -3,7 +3,10 @@
 use super::{Healthy, Mutation};
 use crate::{
     decide::example::start,
-    model::{finding::Verdict, pause::PauseRequest, waiver::Waiver},
+    model::{
+        check::{finding::Verdict, waiver::Waiver},
+        run::pause::PauseRequest,
+    },
 };
 
 #[test]

@@ -6,11 +6,15 @@ use super::{Healthy, each_is};
 use crate::{
     decide::example::Example,
     model::{
-        dead_servers::Cleanup,
+        check::{
+            finding::Verdict::{Fail, Pass, Skipped, Warn},
+            waiver::Waiver,
+        },
         fact::Fact,
-        finding::Verdict::{Fail, Pass, Skipped, Warn},
-        raft::{Autopilot, Membership},
-        waiver::Waiver,
+        server::{
+            dead_servers::Cleanup,
+            raft::{Autopilot, Membership},
+        },
     },
 };
 

@@ -1,7 +1,7 @@
 //! Tests with an OpenBaoCluster that a restore, a claim or policy reconciliation controls.
 
 use super::{Healthy, each_is};
-use crate::model::{cluster::Condition, fact::Fact, finding::Verdict};
+use crate::model::{check::finding::Verdict, cluster::Condition, fact::Fact};
 
 fn policies(f: &mut Healthy, status: &str) {
     let cluster = f.world.cluster();

@@ -4,13 +4,11 @@ use super::{Healthy, Mutation, each_is};
 use crate::{
     decide::example::{Example, image},
     model::{
-        blue_green::{BlueGreenPhase, BlueGreenStatus},
+        blue_green::status::{BlueGreenPhase, BlueGreenStatus},
+        check::{finding::Verdict, waiver::Waiver},
         cluster::OperationLock,
         fact::Fact,
-        finding::Verdict,
-        intent::Order,
-        record::SnapshotRecord,
-        waiver::Waiver,
+        run::{intent::Order, record::SnapshotRecord},
     },
 };
 

@@ -5,7 +5,12 @@ use std::time::Duration;
 use super::{Healthy, Mutation, each_is};
 use crate::{
     decide::{example::start, example_parts::certificate},
-    model::{fact::Fact, finding::Verdict, names::PodName, raft::Autopilot, waiver::Waiver},
+    model::{
+        check::{finding::Verdict, waiver::Waiver},
+        fact::Fact,
+        names::PodName,
+        server::raft::Autopilot,
+    },
 };
 
 fn version(f: &mut Healthy, ordinal: u32, version: Option<&str>) {

@@ -3,7 +3,10 @@
 use super::{Healthy, Mutation};
 use crate::{
     decide::preflight::Preflight,
-    model::{fact::Fact, finding::Verdict, waiver::Waiver},
+    model::{
+        check::{finding::Verdict, waiver::Waiver},
+        fact::Fact,
+    },
 };
 
 fn ignore(id: &str) -> Waiver {

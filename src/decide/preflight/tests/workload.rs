@@ -4,14 +4,15 @@ use super::{Healthy, Mutation, each_is};
 use crate::{
     decide::example::Example,
     model::{
-        claim::{FoundClaim, MountedClaim},
+        check::{finding::Verdict, waiver::Waiver},
         fact::Fact,
-        finding::Verdict,
-        intent::Order,
-        kube_node::KubeNode,
+        kube::{
+            claim::{FoundClaim, MountedClaim},
+            kube_node::KubeNode,
+            workload::{Disruption, UpdateStrategy, Workload},
+        },
         names::PodName,
-        waiver::Waiver,
-        workload::{Disruption, UpdateStrategy, Workload},
+        run::intent::Order,
     },
 };
 

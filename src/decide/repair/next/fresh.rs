@@ -10,8 +10,8 @@ use crate::{
     model::{
         assessment::ProblemId,
         names::PodName,
-        raft::quorum,
         repair::{Goal, Step},
+        server::raft::quorum,
     },
 };
 

@@ -10,10 +10,10 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        config::store::{Store, StoreKind},
+        kube::workload::{ContainerState, Pod},
         names::PodName,
         repair::{FileOperation, Goal, Migration, MountedStore, Stage, Step},
-        store::{Store, StoreKind},
-        workload::{ContainerState, Pod},
     },
 };
 

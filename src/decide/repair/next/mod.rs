@@ -24,11 +24,11 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        advice::next_step::NextStep,
         assessment::ProblemId,
+        kube::workload::{Pod, Workload},
         names::{ClusterRef, PodName, PodRef},
-        next_step::NextStep,
         repair::{Claim, Contents, FileOperation, Goal, Options, Repair, SealKey, Step},
-        workload::{Pod, Workload},
     },
 };
 

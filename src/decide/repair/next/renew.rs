@@ -4,7 +4,7 @@ use super::{Act, Decision, Grace, Pass};
 use crate::{
     decide::{repair::new_volume, run_choice::Refusal},
     model::{
-        command::Command,
+        advice::command::Command,
         names::PodName,
         repair::{Claim, ClaimState, OldClaim},
     },

@@ -12,8 +12,8 @@ use crate::{
     model::{
         assessment::ProblemId,
         names::{PodName, PodRef},
-        raft::quorum,
         repair::{Goal, Repair, SealKey, Step},
+        server::raft::quorum,
     },
 };
 

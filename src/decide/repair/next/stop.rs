@@ -7,9 +7,9 @@ use crate::{
         repair::{removal, steps, survivor, temporary},
     },
     model::{
+        kube::workload::Pod,
         names::{PodName, PodRef},
         repair::{FileOperation, Goal, Repair, Step},
-        workload::Pod,
     },
 };
 

@@ -8,10 +8,10 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
+        kube::workload::Pod,
         names::PodName,
-        raft::quorum,
         repair::{ClaimState, FileOperation, Goal, Restart, Step},
-        workload::Pod,
+        server::raft::quorum,
     },
 };
 

@@ -10,7 +10,10 @@ use crate::{
         repair::{View, checks, joined},
         run_choice::Refusal,
     },
-    model::{command::Command, names::PodName, raft::quorum, repair::Step, workload::Workload},
+    model::{
+        advice::command::Command, kube::workload::Workload, names::PodName, repair::Step,
+        server::raft::quorum,
+    },
 };
 
 /// The steps that block the absent servers, and those that later let them start empty.

@@ -7,10 +7,12 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        next_step::NextStep,
+        advice::next_step::NextStep,
+        config::{
+            server_config::Server,
+            store::{Store, StoreKind},
+        },
         repair::{FoundStore, Scan},
-        server_config::Server,
-        store::{Store, StoreKind},
     },
 };
 

@@ -20,13 +20,13 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
+        advice::command::Command,
         assessment::Assessment,
         cluster::Cluster,
-        command::Command,
+        kube::workload::Workload,
         names::PodName,
         observation::Observation,
         repair::{Goal, Method, Migration, Repair, Request, SealKey, Step, Volume},
-        workload::Workload,
     },
 };
 

@@ -4,19 +4,23 @@ use super::Draft;
 use crate::{
     decide::{
         facts::{absent_servers, held_back, image_version, members, versions},
-        repair::{View, checks, joined, loss, loss::Loss, survivor, uncompared},
+        repair::{
+            View, checks, joined,
+            loss::{self, Loss},
+            survivor, uncompared,
+        },
         run_choice::Refusal,
         safety::irreversible,
     },
     model::{
+        advice::command::Command,
         assessment::ProblemId,
-        command::Command,
+        config::server_config::ServerConfig,
         fact::Fact,
+        kube::workload::Pod,
         names::PodName,
-        raft::quorum,
         repair::{Restart, Step},
-        server_config::ServerConfig,
-        workload::Pod,
+        server::raft::quorum,
     },
 };
 

@@ -4,20 +4,22 @@ use super::Draft;
 use crate::{
     decide::{
         facts::{leadership, versions},
-        repair::steps::upload_steps,
         repair::{
             View, checks, limits,
             origin::{self, Origin},
+            steps::upload_steps,
         },
         run_choice::Refusal,
     },
     model::{
+        advice::next_step::NextStep,
         assessment::{Problem, ProblemId},
-        chart_hold::{ALL_PODS, switch_to_on_delete},
+        kube::{
+            chart_hold::{ALL_PODS, switch_to_on_delete},
+            workload::Pod,
+        },
         names::PodName,
-        next_step::NextStep,
         repair::{Contents, Goal, SealKey, Step},
-        workload::Pod,
     },
 };
 

@@ -1,7 +1,7 @@
 //! Tests of the checks before a repair's first write, and of the changes that halt a repair.
 
 use super::*;
-use crate::model::{repair::Claim, setting::PodScript};
+use crate::model::{config::setting::PodScript, repair::Claim};
 
 #[test]
 fn a_restore_is_refused_if_the_liveness_probe_or_the_seal_type_would_fail_it() {

@@ -4,9 +4,9 @@ use super::*;
 use crate::{
     decide::{facts::absent_servers, repair::next::Grace},
     model::{
+        advice::next_step,
         assessment::NodeShortage,
         inventory::{Binding, Capacity, PersistentVolume, Reach, StorageClass, Supply},
-        next_step,
         repair::{FileOperation, OldClaim},
     },
 };

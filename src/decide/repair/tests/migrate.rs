@@ -4,12 +4,11 @@ use super::*;
 use crate::{
     decide::facts::storage_advice,
     model::{
+        advice::next_step::{self, NextStep},
         chart::{Chart, TemplateOwner},
-        next_step::{self, NextStep},
+        config::{server_config::Server, store::Store},
+        kube::workload::UpdateStrategy,
         repair::{ClaimState, FileOperation, MountedStore, Stage},
-        server_config::Server,
-        store::Store,
-        workload::UpdateStrategy,
     },
 };
 

@@ -6,7 +6,7 @@ use super::{
     tests::{KILLER, Scratch},
     *,
 };
-use crate::model::{repair::Scan, store::Store};
+use crate::model::{config::store::Store, repair::Scan};
 
 /// A stub of `bao operator migrate`. It locks its source like the real command, and writes the list
 /// of source files as its database.

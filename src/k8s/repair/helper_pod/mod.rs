@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
     model::{
+        config::store::relative_path,
         repair::{FileOperation, MountedStore, Volume},
-        store::relative_path,
     },
     ports::repair::{HelperState, HelperTask},
 };

@@ -6,13 +6,15 @@ use crate::sim::kubernetes::{Caller, Fixture, Key, Kind, Lock};
 use crate::{
     k8s::Kube,
     model::{
-        action::Hold,
         cluster::Cluster,
-        intent::Order,
+        kube::workload::Workload,
         names::{PodRef, Pool},
-        record::{PinnedTarget, RunRecord},
+        run::{
+            action::Hold,
+            intent::Order,
+            record::{PinnedTarget, RunRecord},
+        },
         version::Version,
-        workload::Workload,
     },
     ports::{
         Checkpoints, Clock, Freshness, PortError, Progress, Workloads,

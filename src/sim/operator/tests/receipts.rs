@@ -9,9 +9,11 @@ use super::{at, edit, said, wait, world};
 use crate::{
     k8s::{Access, Kube, RequestCounts},
     model::{
-        halt::{Halt, HaltReason},
         names::ClusterRef,
-        pause::PauseRequest,
+        run::{
+            halt::{Halt, HaltReason},
+            pause::PauseRequest,
+        },
     },
     ports::{Checkpoints, Clock as _, Freshness, Progress, WriteMode::Real},
     sim::{

@@ -5,11 +5,13 @@ use std::time::Duration;
 use baoctl::{
     k8s::Kube,
     model::{
-        blue_green::{AutoRollback, BlueGreenPhase, BlueGreenStatus},
+        blue_green::{
+            public_service::PublicService,
+            revision::Revision,
+            status::{AutoRollback, BlueGreenPhase, BlueGreenStatus},
+        },
         cluster::Cluster,
         fact::Fact,
-        public_service::PublicService,
-        revision::Revision,
     },
     ports::{Colours, Freshness::Fresh, PortError},
 };

@@ -2,14 +2,18 @@
 
 use baoctl::{
     model::{
-        blue_green::{BlueGreenPhase, BlueGreenStatus},
-        config_file::ConfigFile,
+        blue_green::{
+            config_file::ConfigFile,
+            public_service::PublicService,
+            revision::Revision,
+            status::{BlueGreenPhase, BlueGreenStatus},
+        },
         fact::Fact,
+        kube::{
+            volume::Volume,
+            workload::{UpdateStrategy, Workload},
+        },
         names::ResourceVersion,
-        public_service::PublicService,
-        revision::Revision,
-        volume::Volume,
-        workload::{UpdateStrategy, Workload},
     },
     ports::{
         Colours, PortError,
@@ -60,7 +64,7 @@ fn workload() -> Workload {
         replicas: 3,
         strategy: UpdateStrategy::OnDelete,
         ordered_ready: true,
-        retention: baoctl::model::retention::ClaimRetention::default(),
+        retention: baoctl::model::kube::retention::ClaimRetention::default(),
         image: None,
         current_revision: String::new(),
         update_revision: String::new(),

@@ -2,9 +2,11 @@
 
 use baoctl::{
     model::{
-        intent::Order,
-        pause::PauseRequest,
-        record::{PinnedTarget, RunRecord},
+        run::{
+            intent::Order,
+            pause::PauseRequest,
+            record::{PinnedTarget, RunRecord},
+        },
         version::Version,
     },
     ports::{

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use baoctl::{
     model::{
-        blue_green::PromotionHook,
-        hook::{HookJob, HookState},
+        blue_green::{
+            hook::{HookJob, HookState},
+            status::PromotionHook,
+        },
         names::ResourceVersion,
     },
     ports::{

@@ -4,9 +4,9 @@ use baoctl::{
     k8s::{clusters, find_operator, serves_clusters, user},
     model::{
         fact::Fact,
+        kube::workload::{ContainerState, UpdateStrategy, Workload},
         names::{PodName, Pool},
         survey::Permission,
-        workload::{ContainerState, UpdateStrategy, Workload},
     },
     ports::{Checkpoints, Freshness, PortError, Workloads},
 };

@@ -3,9 +3,9 @@
 use baoctl::{
     k8s::Kube,
     model::{
-        action::Hold,
+        kube::workload::Workload,
         names::{PodName, PodRef, Pool},
-        workload::Workload,
+        run::action::Hold,
     },
     ports::{
         Freshness, PortError, Workloads,

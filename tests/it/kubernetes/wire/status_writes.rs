@@ -1,7 +1,7 @@
 //! Status writes. Each uses one of the operator's field managers and applies all of its fields.
 
 use baoctl::{
-    model::halt::{Halt, HaltReason},
+    model::run::halt::{Halt, HaltReason},
     ports::{Checkpoints, Progress, WriteMode::Real},
 };
 use serde_json::{Value, json};

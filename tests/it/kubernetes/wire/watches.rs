@@ -9,8 +9,8 @@ use std::{
 use baoctl::{
     k8s::{Access, Kube},
     model::{
+        kube::workload::{UpdateStrategy, Workload},
         names::{ClusterRef, Pool},
-        workload::{UpdateStrategy, Workload},
     },
     ports::{Checkpoints, Freshness, Workloads},
 };

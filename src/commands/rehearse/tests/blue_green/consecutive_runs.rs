@@ -19,13 +19,17 @@ use crate::{
     engine::{self, Engine, Events, Outcome, Stop},
     event::EventKind,
     model::{
-        action::Action,
-        blue_green_run::{BlueGreenRun, Until},
-        checked_input::CheckedInput,
-        intent::{DriverChange, Order, StepDownVia},
-        record::{PinnedTarget, RunRecord},
-        revision::Revision,
-        waiver::Waiver,
+        blue_green::{
+            blue_green_run::{BlueGreenRun, Until},
+            revision::Revision,
+        },
+        check::waiver::Waiver,
+        config::checked_input::CheckedInput,
+        run::{
+            action::Action,
+            intent::{DriverChange, Order, StepDownVia},
+            record::{PinnedTarget, RunRecord},
+        },
     },
     ports::{Clock as _, Freshness},
     sim::{

@@ -5,7 +5,11 @@ use std::time::Duration;
 use super::{back, consecutive_runs::ConsecutiveRuns, on_a_thread, until};
 use crate::{
     engine::{End, StopReason},
-    model::{action::Action, blue_green_run::Until, evidence_line, halt::HaltReason},
+    model::{
+        advice::evidence_line,
+        blue_green::blue_green_run::Until,
+        run::{action::Action, halt::HaltReason},
+    },
     sim::{
         crash::Side,
         fault::Fault,

@@ -12,7 +12,10 @@ use serde_json::Value;
 
 use crate::{
     engine::{End, StopReason},
-    model::{action::Action, blue_green_run::Until, halt::HaltReason, record::RunRecord},
+    model::{
+        blue_green::blue_green_run::Until,
+        run::{action::Action, halt::HaltReason, record::RunRecord},
+    },
     sim::{
         crash::Side,
         end_state::differences,

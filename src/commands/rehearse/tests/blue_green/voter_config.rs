@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     engine::End,
-    model::{action::Action, blue_green_run::Until},
+    model::{blue_green::blue_green_run::Until, run::action::Action},
     sim::{
         crash::Side,
         fault::Fault,

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{Cluster, DONE, HALTED, REFUSED, WAIVER, cluster, on_a_thread};
-use crate::model::{finding::Verdict, halt::HaltReason};
+use crate::model::{check::finding::Verdict, run::halt::HaltReason};
 
 const ROLLING: &str = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
 

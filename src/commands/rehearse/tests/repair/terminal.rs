@@ -14,7 +14,7 @@ use crate::{
     },
     engine::Stop,
     error::Error,
-    model::{exit_code::ExitCode, next_step::NextStep},
+    model::{advice::next_step::NextStep, exit_code::ExitCode},
     ports::Clock as _,
     sim::{
         clock::VirtualClock,

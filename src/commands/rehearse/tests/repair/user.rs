@@ -2,7 +2,7 @@
 
 use super::terminal::{ACCEPT, Printed, Terminal, has, words};
 use crate::{
-    model::{exit_code::ExitCode, next_step::NextStep},
+    model::{advice::next_step::NextStep, exit_code::ExitCode},
     sim::repair::{Invariant, NEW_VERSION, OLD_VERSION, PODS, Violation},
 };
 

@@ -13,7 +13,7 @@ use crate::{
             cluster::{DONE, REFUSED},
         },
     },
-    model::{exit_code::ExitCode, finding::Verdict, pause::PauseRequest},
+    model::{check::finding::Verdict, exit_code::ExitCode, run::pause::PauseRequest},
     sim::{executor::Ended, kubernetes::Kind},
 };
 

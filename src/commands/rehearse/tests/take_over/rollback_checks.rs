@@ -14,7 +14,7 @@ use crate::{
         permissions::{Access, permissions},
         planned_writes::writes,
     },
-    model::action::Action,
+    model::run::action::Action,
     sim::kubernetes::Kind,
 };
 
@@ -78,7 +78,7 @@ fn an_abort_does_not_require_permission_to_create_statefulsets() {
                 &resource,
                 &access,
                 &example.run,
-                crate::model::action::ReleaseBy::Eviction,
+                crate::model::run::action::ReleaseBy::Eviction,
             )
             .into_iter();
             let may_create = needed.any(|it| it.verb == "create" && it.resource == "statefulsets");

@@ -15,7 +15,7 @@ use crate::{
         },
     },
     engine::StopReason,
-    model::{exit_code::ExitCode, next_step},
+    model::{advice::next_step, exit_code::ExitCode},
     sim::{
         executor::Ended,
         kubernetes::{Key, Kind},

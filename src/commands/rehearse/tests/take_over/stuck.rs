@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, between, cluster, image};
 use crate::{
     commands::rehearse::tests::{blue_green::on_a_thread, cluster::REFUSED},
-    model::{blue_green::Colour, exit_code::ExitCode},
+    model::{blue_green::status::Colour, exit_code::ExitCode},
     sim::{executor::Ended, kubernetes::Kind},
 };
 

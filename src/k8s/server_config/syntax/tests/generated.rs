@@ -8,7 +8,7 @@ use proptest::{
 };
 
 use super::{merge, parse};
-use crate::model::server_config::ServerConfig;
+use crate::model::config::server_config::ServerConfig;
 
 /// No key is a setting of OpenBao, so the server rejects a file only for its syntax.
 const KEYS: &[&str] = &["s3cret", "\"s3cret key\"", "_a-b.c", "Größe", "null"];

@@ -1,0 +1,58 @@
+//! The resources of a blue/green upgrade other than the two StatefulSets.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::{
+    blue_green::{
+        config_file::ConfigFile,
+        green::{self, GreenError},
+        public_service::PublicService,
+        revision::Revision,
+    },
+    cluster::Cluster,
+    kube::volume::Volume,
+};
+
+/// The Service, ConfigMaps and volumes as observed at one point in a blue/green run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ColourParts {
+    /// The public Service, or `None` if the cluster has none.
+    pub public_service: Option<PublicService>,
+    /// The ConfigMap with OpenBao's self-initialization settings, or `None` if the cluster has
+    /// none. Unless it is empty, a green pod may initialize a separate cluster
+    /// (`docs/facts/openbao.md` O25).
+    pub self_init: Option<ConfigFile>,
+    /// Green's configuration.
+    pub green_config: Option<ConfigFile>,
+    /// Blue's configuration.
+    pub blue_config: Option<ConfigFile>,
+    /// Green's volumes.
+    pub green_volumes: Vec<Volume>,
+    /// Blue's volumes.
+    pub blue_volumes: Vec<Volume>,
+}
+
+impl ColourParts {
+    /// Derives green's configuration from blue's. Returns `None` if blue's has not been observed.
+    ///
+    /// # Errors
+    ///
+    /// Blue's configuration is not in the format that the operator generates.
+    pub(crate) fn green_text(
+        &self,
+        cluster: &Cluster,
+        blue: &Revision,
+    ) -> Option<Result<String, GreenError>> {
+        let (text, name) = (&self.blue_config.as_ref()?.text, &cluster.reference.name);
+        Some(green::config_for(cluster.operator, text, name, blue))
+    }
+
+    /// Returns true if a pod that starts on an empty volume would initialize a new cluster.
+    #[must_use]
+    pub fn founds(&self) -> bool {
+        self.self_init
+            .as_ref()
+            .is_some_and(|file| !file.text.trim().is_empty())
+    }
+}
