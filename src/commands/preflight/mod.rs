@@ -135,7 +135,7 @@ pub(super) async fn run(
         session.kubernetes.kube.allow_account_creation();
     }
     let work = Box::pin(async {
-        let caller = ReportContext {
+        let context = ReportContext {
             manifests: manifests.as_ref(),
 
             screen: Some(screen),
@@ -205,7 +205,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     let goal = goal(&first.beginning());
     let aim = Aim {
         goal: &goal,
-        driver_change: if caller.takes_over {
+        driver_change: if context.takes_over {
             DriverChange::FromOperator
         } else {
             goal.driver_change()

@@ -30,7 +30,7 @@ pub(in crate::commands) async fn check<T: Transport, C: Clock + Clone + 'static>
     with_trial: bool,
 ) -> Result<Vec<Finding>, Error> {
     let has_trial = with_trial && !request.change.trial.is_waived;
-    let caller = ReportContext {
+    let context = ReportContext {
         screen: Some(request.screen),
         ..ReportContext::default()
     };

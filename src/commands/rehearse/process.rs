@@ -30,8 +30,8 @@ use crate::{
         exit_code::ExitCode, names::ClusterRef, run::intent::StepDownVia, version_data::VersionData,
     },
     sim::{
-        api, clock::VirtualClock, kubernetes::ReportContext, nodes::WorldTransport,
-        scenario::Scenario, servers::GIVEN, world::Shared,
+        api, clock::VirtualClock, kubernetes::Caller, nodes::WorldTransport, scenario::Scenario,
+        servers::GIVEN, world::Shared,
     },
     ui::Screen,
 };
@@ -139,7 +139,7 @@ pub(super) async fn open_session(
     let counts = RequestCounts::default();
     let limit = request.target.request_timeout;
     let client = |caller| api::client(world, caller, &cluster.namespace, &counts, limit);
-    let own = client(ReportContext::admin(USER));
+    let own = client(Caller::admin(USER));
     let first_reads = FirstReads::patient(limit);
     let operator = match request.change.lock.as_operator {
         Some(_) => {
@@ -149,7 +149,7 @@ pub(super) async fn open_session(
         None => None,
     };
     // The simulated operator has a fixed identity, so use that instead of the account found above.
-    let locked = operator.as_ref().map(|_| client(ReportContext::operator()));
+    let locked = operator.as_ref().map(|_| client(Caller::operator()));
     let kube = Kube::new(
         ClusterRef {
             namespace: cluster.namespace.clone(),
