@@ -68,7 +68,7 @@ pub(super) async fn evidence<K: Kube, B: Bao, C: Clock>(
         let evidence = kube.hook_evidence(job).await;
         let events = evidence.events.iter().take(HOOK_EVENTS);
         halt.evidence
-            .extend(events.map(|it| format!("event: {it}")));
+            .extend(events.map(|it| EvidenceLine::Other(format!("event: {it}"))));
         let last = evidence.log.len().saturating_sub(HOOK_LINES);
         let lines = evidence.log[last..].iter();
         halt.evidence
