@@ -20,6 +20,7 @@ use crate::{
         chart::Chart,
         evidence::TestRead,
         exit_code::ExitCode,
+        explanation::Cause,
         fact::Fact,
         kube::workload::ContainerState,
         run::{halt::HaltReason, intent::Order},
@@ -408,9 +409,10 @@ fn a_full_audit_volume_fails_the_fleet_gate() {
         .insert(pod(2), vec![AUDIT_FULL.to_owned()]);
     case.evidence.reads.insert(pod(2), TestRead::Served);
     case.expect(&[], &[], &[]);
-    case.evidence
-        .reads
-        .insert(pod(2), TestRead::Failed("status 500".to_owned()));
+    case.evidence.reads.insert(
+        pod(2),
+        TestRead::Failed(Cause::INTERNAL_ERROR.because("status 500")),
+    );
     case.expect(
         &["audit-failing"],
         &["backend=disk/", "volume is full"],

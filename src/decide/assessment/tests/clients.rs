@@ -133,7 +133,7 @@ fn a_leader_that_hangs_is_restarted_only_if_the_others_have_a_quorum() {
     let mut case = Case::healthy();
     case.evidence
         .reads
-        .insert(pod(0), TestRead::Failed("no response".to_owned()));
+        .insert(pod(0), TestRead::Failed("no response".into()));
     case.expect(&[], &[], &[]);
     case.evidence.reads.insert(pod(0), TestRead::Hung);
     case.expect(&["requests-hang"], &["delete pod prod-0"], &[]);
