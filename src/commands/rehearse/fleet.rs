@@ -4,6 +4,8 @@
 //! its own thread and sends its events to the main thread one at a time. The main thread advances
 //! the fleet's clock to the time of an event before it accepts the next event.
 
+use tempfile::TempDir;
+
 use std::{
     cell::RefCell,
     collections::BTreeMap,
@@ -70,29 +72,6 @@ enum Upgraded {
     Settled(Result<Healthy, Unhealthy>),
 }
 
-/// A temporary directory for the snapshots of simulated clusters. It is deleted on drop, so that no
-/// snapshot is mistaken for a real one.
-struct SnapshotDir(PathBuf);
-
-impl SnapshotDir {
-    fn create() -> Result<Self, Error> {
-        let directory = env::temp_dir().join(format!("baoctl-rehearsal-{}", nonce()));
-        fs::create_dir(&directory).map_err(|error| {
-            let message = format!("cannot create the directory {}", directory.display());
-            Error::new(ExitCode::Unexpected, message).because(error)
-        })?;
-        Ok(Self(directory))
-    }
-}
-
-impl Drop for SnapshotDir {
-    fn drop(&mut self) {
-        if let Err(error) = fs::remove_dir_all(&self.0) {
-            tracing::debug!(%error, "cannot delete the snapshots of the rehearsal");
-        }
-    }
-}
-
 pub(in crate::commands) fn run(
     target: &TargetArgs,
     screen: Screen,
@@ -102,7 +81,10 @@ pub(in crate::commands) fn run(
     let run = FleetRun::read(&arguments.file, screen, arguments.reports.files(), versions)?;
     let failures = arguments.fail.iter().map(|it| Failure::parse(it));
     let failures: BTreeMap<_, _> = failures.collect::<Result<_, _>>()?;
-    let snapshots = SnapshotDir::create()?;
+    // The directory is deleted on drop, so that no snapshot is mistaken for a real one.
+    let snapshots = TempDir::with_prefix("baoctl-rehearsal-").map_err(|error| {
+        Error::new(ExitCode::Unexpected, "cannot create a temporary directory").because(error)
+    })?;
     // Ignore a failed write: the rehearsal can run without this notice.
     let _ = screen
         .announce("rehearsal: the clusters and the time are simulated; no real cluster is changed");
@@ -115,7 +97,7 @@ pub(in crate::commands) fn run(
     });
     let clusters = Simulated {
         arguments,
-        shared: run.shared(target, &snapshots.0),
+        shared: run.shared(target, snapshots.path()),
         namespace: target.namespace.as_deref().unwrap_or("simulated"),
         clock: &clock,
         upgraded: RefCell::default(),
