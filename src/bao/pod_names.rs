@@ -211,7 +211,8 @@ mod tests {
 
     #[test]
     fn only_the_pods_own_names_from_a_trusted_authority_are_accepted() {
-        let (trusted, other) = (authority(), authority());
+        let trusted = authority();
+        let other = authority();
         let verifier = verifier(&trusted.pem());
         let accepts = |name: &str, issuer: &CertifiedIssuer<'static, KeyPair>| {
             let params = CertificateParams::new([name.to_owned()]).expect("a name");

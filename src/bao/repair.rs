@@ -132,7 +132,8 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         // because it has no key.
         let request = Call::put("sys/unseal").request(None)?;
         let body = " ".repeat(bytes as usize) + "{}";
-        let (size, pieces) = (body.len() as u64, stream::iter([Ok(Bytes::from(body))]));
+        let size = body.len() as u64;
+        let pieces = stream::iter([Ok(Bytes::from(body))]);
         let response = self
             .caller
             .transport
@@ -197,7 +198,8 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         let size = file.metadata().map_err(unreadable)?.len();
         let file = Arc::new(file.try_clone().map_err(unreadable)?);
         let pieces = stream::iter(0..size.div_ceil(PIECE)).then(|number| {
-            let (file, start) = (Arc::clone(&file), number * PIECE);
+            let file = Arc::clone(&file);
+            let start = number * PIECE;
             let read = self.tokens.clock().beside(move || {
                 let mut piece = vec![0; PIECE.min(size - start).try_into().unwrap_or_default()];
                 file.read_exact_at(&mut piece, start).map(|()| piece)

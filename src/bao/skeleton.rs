@@ -80,7 +80,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             |error| PortError::other(format!("the snapshot failed verification: {error}"));
         let mut chunks = self.open_snapshot(leader).await?;
         let mut verifier = Verifier::filtering();
-        let (clock, mut bytes) = (self.tokens.clock(), 0);
+        let clock = self.tokens.clock();
+        let mut bytes = 0;
         while let Some(chunk) =
             within(clock, CHUNK, async { chunks.next().await.transpose() }).await?
         {

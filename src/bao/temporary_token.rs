@@ -107,7 +107,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         mut rules: Value,
     ) -> Result<TemporaryToken, PortError> {
         self.allow_root_token();
-        let (path, ttl) = (policy_path(policy), format!("{}h", TemporaryToken::HOURS));
+        let path = policy_path(policy);
+        let ttl = format!("{}h", TemporaryToken::HOURS);
         // The token removes its own policy, so that the administrator's token need not be kept.
         rules["path"][&path] = json!({ "capabilities": ["delete"] });
         let body = json!({ "policy": rules.to_string(), "ttl": ttl });

@@ -165,7 +165,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
 
     /// How a client in the pod reaches the listener that has presented `certificate`.
     fn client_in(&self, pod: &Pod, certificate: Option<&CertificateDer<'_>>) -> PodClient {
-        let (port, endpoints) = (self.endpoint(pod).port, self.endpoints.as_ref());
+        let port = self.endpoint(pod).port;
+        let endpoints = self.endpoints.as_ref();
         let scheme = certificate.map_or("http", |_| "https");
         let is_default = port == DEFAULT_PORT && certificate.is_none() == pod.plain_http;
         PodClient {
@@ -306,7 +307,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     }
 
     fn authority(&self, pod: &Pod) -> String {
-        let (name, port) = (self.names.of(&pod.pod.name), self.endpoint(pod).port);
+        let name = self.names.of(&pod.pod.name);
+        let port = self.endpoint(pod).port;
         format!("{name}:{port}")
     }
 
@@ -408,7 +410,8 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
         {
             let took = dialling.age(self.clock.monotonic());
             if took > connections::SLOW {
-                let (name, seconds) = (&pod.pod.name, took.as_secs_f32());
+                let name = &pod.pod.name;
+                let seconds = took.as_secs_f32();
                 tracing::warn!("the connection to {name} is slow: it took {seconds:.1} s to open");
             }
         }
@@ -599,7 +602,8 @@ async fn handshake<D: Dial>(
         (Err(mut error), Some(reader)) if another_ca_may_help(&error) => {
             let source = &reader.source;
             let trust = (reader.read)().await.map_err(|why| {
-                let (failure, why) = (ConnectionFailure::CaUnreadable, clean(&why));
+                let failure = ConnectionFailure::CaUnreadable;
+                let why = clean(&why);
                 PortError::Other(failure.because(format!(
                     "{}; {failure} from {source}: {why}",
                     no_tls(&error)

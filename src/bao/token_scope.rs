@@ -295,7 +295,8 @@ impl RequiredCertificate {
 impl std::fmt::Display for RequiredCertificate {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let name = self.name.as_ref().map(|name| format!(" for {name}"));
-        let (name, source) = (name.unwrap_or_default(), &self.source);
+        let name = name.unwrap_or_default();
+        let source = &self.source;
         write!(f, "a certificate{name} from {source}")
     }
 }

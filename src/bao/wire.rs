@@ -41,7 +41,8 @@ pub(super) fn clean(text: &str) -> String {
 /// the content, and some responses contain a token.
 pub(super) fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, String> {
     serde_json::from_slice(body).map_err(|error| {
-        let (line, column) = (error.line(), error.column());
+        let line = error.line();
+        let column = error.column();
         match error.classify() {
             serde_json::error::Category::Data => {
                 format!("the JSON has an unexpected structure (at {line}:{column})")

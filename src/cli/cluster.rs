@@ -27,7 +27,8 @@ impl TargetArgs {
             ));
         }
         let kind = KindArg::written(first);
-        let (first, name) = (first.to_owned(), name.to_owned());
+        let first = first.to_owned();
+        let name = name.to_owned();
         if kind.is_some() {
             if self.kind.is_some_and(|other| Some(other) != kind) {
                 return Err(format!(

@@ -362,7 +362,8 @@ async fn read(
     screen: Screen,
     arguments: &RbacArgs,
 ) -> Result<(ClusterRef, Option<Cluster>, ChartHold), Error> {
-    let (typed, name) = (named(target, arguments)?, arguments.cluster.as_deref());
+    let typed = named(target, arguments)?;
+    let name = arguments.cluster.as_deref();
     let (reference, live, hold) = match (
         KubeSession::open_to_read(destinations, target, name).await,
         typed,
@@ -430,7 +431,8 @@ async fn storage(
     let read = async {
         let kubernetes =
             KubeSession::open_to_read(destinations, target, Some(&cluster.name)).await?;
-        let (kube, live) = (kubernetes.with_deadlines(), kubernetes.cluster().await?);
+        let kube = kubernetes.with_deadlines();
+        let live = kubernetes.cluster().await?;
         let set = kube.workload(&live, Pool::Voters, Freshness::Fresh).await?;
         let set = set.ok_or_else(|| PortError::NotFound(format!("statefulset {cluster}")))?;
         Ok::<_, Error>(kubernetes.kube.replaceable_storage(&set.name).await?)

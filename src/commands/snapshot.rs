@@ -169,7 +169,8 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
     }
     let leader = cluster_ids::leader_for_token(&observed)
         .map_err(|why| failed(ExitCode::Unreachable, why))?;
-    let (name, node) = (&leader.pod.name, observed.node(&leader.pod.name));
+    let name = &leader.pod.name;
+    let node = observed.node(&leader.pod.name);
     let Some(index) = node.and_then(NodeView::applied_index) else {
         return Err(failed(
             ExitCode::PreflightFailed,
@@ -240,10 +241,8 @@ pub(super) fn verify(
     screen: Screen,
     arguments: &VerifyArgs,
 ) -> Result<ExitCode, Error> {
-    let (file, cluster) = (
-        arguments.operands.value(),
-        arguments.operands.cluster.as_deref(),
-    );
+    let file = arguments.operands.value();
+    let cluster = arguments.operands.cluster.as_deref();
     if cluster.is_some() && !arguments.trial {
         let error = Error::new(ExitCode::Usage, "a cluster is used only with --trial");
         return Err(error.hint("Pass one file, or add --trial"));

@@ -41,7 +41,8 @@ pub(super) async fn write(
         arguments.cluster.as_deref(),
     )
     .await?;
-    let (cluster, kube) = (kubernetes.cluster().await?, kubernetes.with_deadlines());
+    let cluster = kubernetes.cluster().await?;
+    let kube = kubernetes.with_deadlines();
     let refused = |why: &str| refused(&cluster, why);
     let servers = match kube
         .workload(&cluster, Pool::Voters, Freshness::Fresh)

@@ -238,10 +238,8 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
     /// The findings of a trial that could not start now. This creates nothing.
     pub(super) async fn obstacles(&self) -> Vec<Finding> {
         let refusal = async { self.pod.as_ref()?.refusal().await };
-        let (clock, limit) = (
-            &self.kubernetes.clock,
-            of_requests(self.kubernetes.request_timeout),
-        );
+        let clock = &self.kubernetes.clock;
+        let limit = of_requests(self.kubernetes.request_timeout);
         let refusal = within_or(clock, limit, Box::pin(refusal), |_| None).await;
         let outcome = self
             .design
@@ -255,10 +253,8 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
     }
 
     async fn unless_outdated(&self, outcome: Outcome) -> Outcome {
-        let (clock, limit) = (
-            &self.kubernetes.clock,
-            of_requests(self.kubernetes.request_timeout),
-        );
+        let clock = &self.kubernetes.clock;
+        let limit = of_requests(self.kubernetes.request_timeout);
         let changed = async { self.pod.as_ref()?.changed_source().await };
         match within_or(clock, limit, Box::pin(changed), |_| None).await {
             Some(source) if !matches!(outcome, Outcome::Failed(_)) => Outcome::Outdated(source),

@@ -154,7 +154,8 @@ mod tests {
             for pod in &mut pods[..2] {
                 (pod.ready, pod.node) = (is_ready, Some("dead".to_owned()));
             }
-            let (clock, dialled) = (Skipping::default(), Cell::new(0));
+            let clock = Skipping::default();
+            let dialled = Cell::new(0);
             let dial = async |pod: &Pod| {
                 dialled.set(dialled.get() + 1);
                 match pod.ordinal {

@@ -31,7 +31,8 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     let Some((blue, green)) = cluster.blue_green_revisions() else {
         return (Fact::Known(None), Fact::Known(None));
     };
-    let (blue, green) = (&blue, &green);
+    let blue = &blue;
+    let green = &green;
     let other = if cluster.status.blue_revision() == Some(green) {
         blue
     } else {

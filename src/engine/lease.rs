@@ -59,7 +59,8 @@ impl Ownership {
         holder: String,
     ) -> Result<Self, Halt> {
         let mut watched: Option<(Lease, Duration)> = None;
-        let (mut unread, mut unwritten) = (None, None);
+        let mut unread = None;
+        let mut unwritten = None;
         loop {
             let sent = clock.monotonic();
             let current = match kube.lease().await {

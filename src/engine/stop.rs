@@ -233,7 +233,8 @@ mod tests {
     /// The response to the first of two requests arrives after the machine was suspended.
     #[test]
     fn guarded_work_sends_no_more_requests_once_its_condition_is_false() {
-        let (held, sent) = (Cell::new(true), Cell::new(0));
+        let held = Cell::new(true);
+        let sent = Cell::new(0);
         let (answer, answered) = oneshot::channel();
         let act = async {
             sent.set(1);

@@ -351,7 +351,8 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
     /// Waits until `is_done` holds for the pod, or one of its containers has failed.
     async fn until_pod(&self, is_done: fn(&Pod) -> bool) -> Result<Pod, Early> {
         let design = self.pod.design();
-        let (began, mut failing_since) = (self.clock.monotonic(), None);
+        let began = self.clock.monotonic();
+        let mut failing_since = None;
         loop {
             let gone = || PortError::other(format!("pod {} was deleted", design.pod));
             let pod = self.request(self.pod.observe()).await?;
@@ -411,7 +412,8 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         scope: fn(&[String]) -> &[String],
         is_done: impl AsyncFn(&[String]) -> bool,
     ) -> Result<Vec<String>, Early> {
-        let (began, mut failing_since) = (self.clock.monotonic(), None);
+        let began = self.clock.monotonic();
+        let mut failing_since = None;
         loop {
             let Output { lines, exit_code } = self.pod.output().await?;
             if let Some(code) = exit_code {

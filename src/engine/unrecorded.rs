@@ -37,7 +37,8 @@ async fn with_lease<K: Kube, B, C: Clock, T>(
     (seen, run): (&Cluster, &RunRecord),
     work: impl AsyncFnOnce(&Ownership) -> Result<T, Failure>,
 ) -> Result<T, Failure> {
-    let (kube, clock) = (&ports.kube, ports.clock);
+    let kube = &ports.kube;
+    let clock = ports.clock;
     let holder = format!("{}/{nonce}", run.holder());
     let lease = Ownership::acquire(kube, clock, events, holder)
         .await

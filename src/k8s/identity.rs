@@ -76,7 +76,8 @@ impl<C: Clock + 'static> Kube<C> {
         cluster: &Cluster,
         pods: &[Rc<Pod>],
     ) -> Result<(), PortError> {
-        let (identity, pods) = (&self.identity, lasting_uids(pods));
+        let identity = &self.identity;
+        let pods = lasting_uids(pods);
         let is_recreated = identity
             .uid
             .borrow()

@@ -79,7 +79,8 @@ impl<C: Clock + 'static> Leases for Kube<C> {
         now: Timestamp,
         mode: WriteMode,
     ) -> Result<Lease, PortError> {
-        let (name, what) = (self.lease_name(), self.lease_what());
+        let name = self.lease_name();
+        let what = self.lease_what();
         let spec = LeaseSpec {
             holder_identity: holder.map(str::to_owned),
             // The API server requires a duration of at least 1 s.

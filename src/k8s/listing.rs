@@ -88,7 +88,8 @@ pub(crate) async fn each_cluster(
 }
 
 pub(crate) async fn namespaces(client: &Client) -> Result<Vec<String>, PortError> {
-    let (api, mut names) = (Api::<Namespace>::all(client.clone()), Vec::new());
+    let api = Api::<Namespace>::all(client.clone());
+    let mut names = Vec::new();
     each_object(&api, "namespaces", None, async |it| {
         names.push(it.name_any());
     })

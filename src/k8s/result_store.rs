@@ -62,7 +62,8 @@ impl<C: Clock + 'static> Kube<C> {
         value: &T,
         is_current: impl FnOnce(&T) -> bool,
     ) -> Result<(), PortError> {
-        let (name, stored) = (self.result_name(), self.result_lease().await?);
+        let name = self.result_name();
+        let stored = self.result_lease().await?;
         let earlier = stored
             .as_ref()
             .and_then(|it| parsed(it.annotations().get(annotation)?));
@@ -77,7 +78,9 @@ impl<C: Clock + 'static> Kube<C> {
         lease.labels_mut().insert(owner, "baoctl".to_owned());
         let text = json!(value).to_string();
         lease.annotations_mut().insert(annotation.to_owned(), text);
-        let (what, all, body) = (format!("lease {name}"), self.leases_path(), json!(lease));
+        let what = format!("lease {name}");
+        let all = self.leases_path();
+        let body = json!(lease);
         let _: Lease = if is_new {
             wire::create(&self.own, &what, &all, &body, WriteMode::Real).await?
         } else {

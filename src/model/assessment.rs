@@ -455,7 +455,9 @@ mod tests {
         for entry in ProblemId::ALL.iter().map(|id| id.entry()) {
             let severity = format!("{:?}", entry.severity).to_lowercase();
             let may_clear = if entry.may_clear { "yes" } else { "no" };
-            let (name, meaning, remedy) = (entry.name, entry.meaning, entry.remedy);
+            let name = entry.name;
+            let meaning = entry.meaning;
+            let remedy = entry.remedy;
             let _ = writeln!(
                 table,
                 "| `{name}` | {severity} | {may_clear} | {meaning} | {remedy} |"

@@ -70,7 +70,8 @@ impl Service<Request<kube::client::Body>> for ApiServer {
     }
 
     fn call(&mut self, request: Request<kube::client::Body>) -> Self::Future {
-        let (world, caller) = (self.world.clone(), self.caller.clone());
+        let world = self.world.clone();
+        let caller = self.caller.clone();
         Box::pin(async move {
             let (head, body) = request.into_parts();
             let bytes = body.collect().await.map_err(io::Error::other)?.to_bytes();
@@ -120,7 +121,8 @@ impl Body for ApiBody {
             Self::Whole(body) => Poll::Ready(body.take().map(|body| Ok(Frame::data(body)))),
             Self::Watch(watch) if watch.ended => Poll::Ready(None),
             Self::Watch(watch) => {
-                let (watching, epoch) = (&mut watch.watching, watch.epoch);
+                let watching = &mut watch.watching;
+                let epoch = watch.epoch;
                 match watch.world.lock().read_watch(watching, epoch, cx.waker()) {
                     WatchRead::Lines(lines) if lines.is_empty() => Poll::Pending,
                     WatchRead::Lines(lines) => {

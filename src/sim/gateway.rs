@@ -99,7 +99,8 @@ impl World {
 
     fn send(&mut self, is_write: bool) -> Option<SendOutcome> {
         if is_write {
-            let (number, now) = (self.crash.writes() + 1, self.now);
+            let number = self.crash.writes() + 1;
+            let now = self.now;
             self.schedule.write(number, now);
             // Inject the faults planned for this write before sending it.
             while let Some(fault) = self.schedule.take(now) {

@@ -35,7 +35,8 @@ pub(super) struct Keys {
 impl Keys {
     /// Builds the keys for the given OpenBaoCluster and StatefulSet.
     pub(super) fn of(resource: &Key, set: &str) -> Self {
-        let (namespace, cluster) = (&resource.namespace, &resource.name);
+        let namespace = &resource.namespace;
+        let cluster = &resource.name;
         Self {
             resource: resource.clone(),
             set: Key::new(Kind::StatefulSet, namespace, set),
@@ -128,7 +129,8 @@ impl World {
         }
         for (pod, uid) in self.kubernetes.take_unheld().into_iter().chain(released) {
             if self.recorded().is_some() {
-                let (view, now) = (self.view(), self.now());
+                let view = self.view();
+                let now = self.now();
                 self.oracle.taken(&pod, &uid, &view, now);
             }
         }
@@ -148,7 +150,8 @@ impl World {
     /// possible.
     pub fn turn_forward(&mut self, scenario: &Scenario) {
         let image = self.target_image.clone();
-        let (version, tag) = (scenario.to.to_string(), tag(&image));
+        let version = scenario.to.to_string();
+        let tag = tag(&image);
         self.oracle.turn_forward(&version, &tag);
         if scenario.cluster.is_chart() && !scenario.set_image {
             self.set_template(&image, "helm", self.now());

@@ -56,7 +56,8 @@ impl World {
         let Ok(request) = request else {
             return false;
         };
-        let (caller, now) = (Caller::masters(OTHER_USER), self.now());
+        let caller = Caller::masters(OTHER_USER);
+        let now = self.now();
         match self.kubernetes.handle(&request, &caller, now) {
             Handled::Whole(response) => response.status().is_success(),
             Handled::Watch(_) => false,

@@ -64,7 +64,8 @@ mod tests {
     #[test]
     fn random_values_stay_within_the_requested_range() {
         let mut rng = SimRng::seeded(1);
-        let (least, most) = (Duration::from_millis(5), Duration::from_millis(9));
+        let least = Duration::from_millis(5);
+        let most = Duration::from_millis(9);
         assert!((0..1000).all(|_| (least..most).contains(&rng.between(least, most))));
         assert_eq!(rng.below(0), 0);
     }

@@ -36,7 +36,8 @@ impl World {
 
     /// Checks the snapshot files after baoctl exits and, if it succeeded, the cluster's version.
     pub(crate) fn check_exit(&mut self, is_success: bool) {
-        let (view, now) = (self.view(), self.now());
+        let view = self.view();
+        let now = self.now();
         self.oracle.snapshot_files(digest_of_file, now);
         if is_success {
             self.oracle.exited_with_success(&view, now);

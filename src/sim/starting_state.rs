@@ -14,7 +14,8 @@ impl World {
     /// Removes `spec.image`. Green's name is then a hash without the image.
     #[cfg(test)]
     pub(crate) fn unset_spec_image(&mut self, scenario: &Scenario) {
-        let (key, now) = (self.operator.key().clone(), self.now());
+        let key = self.operator.key().clone();
+        let now = self.now();
         let patch = json!({ "spec": { "image": null } });
         self.kubernetes.edit(&key, patch, "kubectl", now);
         if let Some(green) = self.sets.get_mut(1) {
@@ -38,10 +39,8 @@ impl World {
     /// Gives a chart cluster the `RollingUpdate` strategy. With `paused_by`, the cluster is as
     /// `baoctl pause` leaves it.
     pub(crate) fn use_rolling_update(&mut self, paused_by: Option<&str>) {
-        let (key, now) = (
-            Key::new(Kind::StatefulSet, &self.namespace, self.first_set()),
-            self.now(),
-        );
+        let key = Key::new(Kind::StatefulSet, &self.namespace, self.first_set());
+        let now = self.now();
         let strategy = json!({ "type": "RollingUpdate" });
         self.kubernetes.edit(
             &key,

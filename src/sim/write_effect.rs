@@ -132,7 +132,8 @@ impl World {
         // Lease writes are handled separately, because other writes are checked against the Lease
         // holder.
         if path.contains("/leases") {
-            let (holder, now) = (self.lease_seen(), self.now());
+            let holder = self.lease_seen();
+            let now = self.now();
             let holder = holder.as_ref().map(|(holder, _)| holder.as_str());
             self.oracle.leased(holder, view, now);
             // Without an OpenBaoCluster status, removing the run record is what marks success.
@@ -334,7 +335,8 @@ fn set_effects(
             set.partition
         }
     };
-    let (from, to) = (free(before), free(after));
+    let from = free(before);
+    let to = free(after);
     if !before.on_delete && !after.on_delete && from != to {
         effects.push(WriteEffect::Partition { from, to });
     }

@@ -101,10 +101,8 @@ mod tests {
 
     #[test]
     fn the_guide_repeats_no_warning_but_shows_a_changed_one_and_every_failure() {
-        let (old, failed) = (
-            Finding::warn("bao.tls".into(), "expires in May"),
-            Finding::fail("raft.in-sync".into(), "behind"),
-        );
+        let old = Finding::warn("bao.tls".into(), "expires in May");
+        let failed = Finding::fail("raft.in-sync".into(), "behind");
         let audience = Audience::Guided(vec![old.clone(), failed.clone()]);
         let shown = |findings| match audience
             .news(&EventKind::PreflightDone { findings })

@@ -173,7 +173,8 @@ mod tests {
                 let operator = Some((namespace, name));
                 let kind = ClusterKind::OpenBaoCluster;
                 let grants = Grants::least(purpose, (kind, &cluster), operator, &subjects);
-                let (mut lines, mut text) = (Vec::new(), Vec::new());
+                let mut lines = Vec::new();
+                let mut text = Vec::new();
                 yaml(&mut lines, &grants).expect("written");
                 json(&mut text, &grants).expect("written");
                 let lines = String::from_utf8(lines).expect("UTF-8");

@@ -65,7 +65,8 @@ impl Digest {
     fn summary(&self) -> String {
         let notes = (self.minor > 0).then(|| format!(", {} with -v", count(self.minor, "note")));
         let date = self.date.as_ref().map(|it| format!(" ({it})"));
-        let (notes, date) = (notes.unwrap_or_default(), date.unwrap_or_default());
+        let notes = notes.unwrap_or_default();
+        let date = date.unwrap_or_default();
         format!("{}{notes}{date}", summary(&self.findings))
     }
 
@@ -73,7 +74,8 @@ impl Digest {
         if self.accepted.is_empty() {
             return Ok(());
         }
-        let (front, risks) = (format!("{indent}accepted: "), self.accepted.join(", "));
+        let front = format!("{indent}accepted: ");
+        let risks = self.accepted.join(", ");
         writeln!(out, "{}", look.line(&front, Tone::Normal, &risks))
     }
 }
@@ -300,7 +302,8 @@ mod tests {
     #[test]
     fn a_cause_is_shown_once_with_the_number_of_checks_that_it_blocks() {
         let report = PreflightReport::new(ExitCode::PreflightFailed, root_token());
-        let (mut whole, mut brief) = (Vec::new(), Vec::new());
+        let mut whole = Vec::new();
+        let mut brief = Vec::new();
         write(&mut whole, Look::default(), &report).expect("written");
         notable(&mut brief, Look::default(), &report.findings).expect("written");
         for out in [whole, brief] {
@@ -351,13 +354,11 @@ mod tests {
             ),
         ];
         let shown = |code, detail| {
-            let (mut out, look) = (
-                Vec::new(),
-                Look {
-                    detail,
-                    ..Look::default()
-                },
-            );
+            let mut out = Vec::new();
+            let look = Look {
+                detail,
+                ..Look::default()
+            };
             write(
                 &mut out,
                 look,
@@ -429,7 +430,8 @@ mod tests {
              answer\n\n1 passed, 1 failed, 1 could not be evaluated; see kube.admission, \
              raft.in-sync\n"
         );
-        let (mut out, terminal) = (Vec::new(), true);
+        let mut out = Vec::new();
+        let terminal = true;
         write(
             &mut out,
             Look {

@@ -49,7 +49,8 @@ pub fn consent(
     }
     // Do not lock stderr, because baoctl must still be able to write there if a signal interrupts
     // the prompt.
-    let (mut input, mut out) = (io::stdin().lock(), io::stderr());
+    let mut input = io::stdin().lock();
+    let mut out = io::stderr();
     ask(question, word, look, &mut input, &mut out)
 }
 
@@ -126,7 +127,8 @@ mod tests {
             ("\n", Consent::Declined),
         ] {
             let mut out = Vec::new();
-            let (word, input) = (Some("2.7.2"), &mut typed.as_bytes());
+            let word = Some("2.7.2");
+            let input = &mut typed.as_bytes();
             let given = ask("Begin?", word, Look::default(), input, &mut out).expect("answered");
             assert_eq!(given, wanted, "{typed:?}");
             assert!(out.starts_with(b"Begin? [type 2.7.2 to accept] "));

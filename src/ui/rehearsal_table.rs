@@ -77,7 +77,8 @@ pub fn verdict(out: &mut dyn Write, look: Look, rehearsal: &Rehearsal) -> io::Re
 
 /// Reports how many planned faults were injected, and lists those that were not.
 fn faults(faults: &Faults, look: Look) -> Vec<String> {
-    let (struck, never) = (faults.struck.len(), faults.never.len());
+    let struck = faults.struck.len();
+    let never = faults.never.len();
     if struck + never == 0 {
         return Vec::new();
     }

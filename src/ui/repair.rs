@@ -69,7 +69,8 @@ pub(crate) fn present(progress: &Progress, document: &Document, has_plan: bool) 
     };
     let is_human = screen.format == Format::Human;
     if result.error.is_some() {
-        let (err, look) = (&mut io::stderr().lock(), screen.err);
+        let err = &mut io::stderr().lock();
+        let look = screen.err;
         if has_plan && is_human {
             plan(err, look, report, &result.warnings)?;
         }

@@ -212,7 +212,8 @@ impl Progress {
     }
 
     fn write(&self, out: &mut dyn Write, event: &RepairEventKind, at: Timestamp) -> io::Result<()> {
-        let (look, is_shown) = (self.screen.err, self.screen.shows_progress());
+        let look = self.screen.err;
+        let is_shown = self.screen.shows_progress();
         let is_plain = is_shown && !self.screen.is_live();
         let is_silent = at.duration_since(self.last_line.get()).unsigned_abs() >= PLAIN_SILENCE;
         match event {

@@ -67,7 +67,8 @@ pub(super) fn write_grouped<const N: usize>(
         let mut text = Vec::new();
         write(&mut text, look, rows, spare).map(|()| String::from_utf8_lossy(&text).into_owned())
     };
-    let (whole, columns) = (rendered(rows)?, look.columns.now().unwrap_or(usize::MAX));
+    let whole = rendered(rows)?;
+    let columns = look.columns.now().unwrap_or(usize::MAX);
     let has_groups = rows.iter().skip(1).any(|row| row[group].len() > 1);
     if !has_groups
         || look.detail == Detail::Wide
@@ -107,7 +108,8 @@ mod tests {
         let rows = [["CONTEXT", "CLUSTER"], [context, "a"], [context, "b"]]
             .map(|row| row.map(str::to_owned));
         let shown = |columns| {
-            let (mut out, columns) = (Vec::new(), Columns::Exactly(columns));
+            let mut out = Vec::new();
+            let columns = Columns::Exactly(columns);
             write_grouped(
                 &mut out,
                 Look {

@@ -41,9 +41,16 @@ fn base(n: u8, order: Order) -> Config {
 /// baoctl.
 fn faults() -> Vec<(&'static str, Budget)> {
     let none = Budget::default();
-    let (crashes, answers, races, reruns) = (1, 1, 1, 1);
-    let (deaths, failovers, broken, sealed) = (1, 1, 1, 1);
-    let (foreign, slow) = (1, 1);
+    let crashes = 1;
+    let answers = 1;
+    let races = 1;
+    let reruns = 1;
+    let deaths = 1;
+    let failovers = 1;
+    let broken = 1;
+    let sealed = 1;
+    let foreign = 1;
+    let slow = 1;
     vec![
         ("nothing goes wrong", none),
         ("a crash", Budget { crashes, ..none }),
@@ -220,7 +227,8 @@ fn rolling_upgrade_invariants_hold_in_every_reachable_state() {
             .filter(|(name, _)| name.contains(part))
             .collect(),
     };
-    let (mut all, mut wrong) = (0, Vec::new());
+    let mut all = 0;
+    let mut wrong = Vec::new();
     for (name, config) in configs {
         let (states, holds) = explore(&name, Checked::new(config, Mutant::None));
         all += states;

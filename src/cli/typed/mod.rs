@@ -117,7 +117,8 @@ pub(crate) fn with_flags<'a>(
 
 /// Inserts the flags after the namespace, so that the command ends with what is specific to it.
 fn inserted<'a>(command: Command, flags: impl IntoIterator<Item = &'a Flag>) -> Command {
-    let (at, end) = (command.after_namespace(), command.args.len());
+    let at = command.after_namespace();
+    let end = command.args.len();
     let mut command = appended(command, flags);
     let added = command.args.len() - end;
     command.args[at.unwrap_or(end)..].rotate_right(added);

@@ -160,7 +160,8 @@ fn check_printed_flags(bases: &[&'static str]) -> usize {
                 continue;
             };
             let (flag, line) = example(base, argument);
-            let (typed, class) = (typed(&line), class::of(&name).expect("a class"));
+            let typed = typed(&line);
+            let class = class::of(&name).expect("a class");
             let repeated = typed.carry(typed.keep(command(base)));
             assert_parses(&repeated);
             let expected = match class {

@@ -45,7 +45,8 @@ impl CaLocation {
         source: String,
         session: &KubeSession<SystemClock>,
     ) -> CaReader {
-        let (kube, clock) = (Rc::clone(&session.kube), session.clock);
+        let kube = Rc::clone(&session.kube);
+        let clock = session.clock;
         let timeout = of_requests(session.request_timeout);
         let last: RefCell<Option<(Duration, Read)>> = RefCell::default();
         let read = move || {

@@ -127,12 +127,15 @@ async fn bundle(
     endpoints: &Found,
 ) -> Result<(Vec<u8>, CaSource), Error> {
     if let Some(file) = &access.ca_cert {
-        let (name, location) = ("--ca-cert".to_owned(), CaLocation::file(file.clone()));
+        let name = "--ca-cert".to_owned();
+        let location = CaLocation::file(file.clone());
         let bundle = read(&name, file).map_err(|it| it.needs([&name]))?;
         return Ok((bundle, CaSource { name, location }));
     }
     let cli = BaoCli::of(access);
-    let (reads, clock, kube) = (kubernetes.first_reads, &kubernetes.clock, &kubernetes.kube);
+    let reads = kubernetes.first_reads;
+    let clock = &kubernetes.clock;
+    let kube = &kubernetes.kube;
     let message = match Conventions::of(cluster).ca {
         CaLookup::Environment => {
             if let Some(found) = ca_of_environment(cli) {

@@ -346,7 +346,8 @@ struct Listeners {
 
 impl Listeners {
     fn of(cluster: &Cluster) -> Self {
-        let (reference, chart) = (&cluster.reference, cluster.chart.as_ref());
+        let reference = &cluster.reference;
+        let chart = cluster.chart.as_ref();
         let service = chart.map_or(&reference.name, |it| &it.headless_service);
         Self {
             names: ServerNames {

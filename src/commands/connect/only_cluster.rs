@@ -40,7 +40,8 @@ pub(super) async fn only_cluster(
     if !is_unanswered && group.is_none() {
         let sets = first_reads.read(&clock, || k8s::by_statefulset(client, namespace));
         let sets = sets.await;
-        let (are_listed, sets) = (sets.is_ok(), sets.unwrap_or_default());
+        let are_listed = sets.is_ok();
+        let sets = sets.unwrap_or_default();
         // If OpenBaoClusters could not be listed, find them through the StatefulSets that they own.
         if kind != Some(ClusterKind::StatefulSet) && !sets.operator.is_empty() {
             return one_of(&Vec::from_iter(sets.operator), namespace, "OpenBaoCluster");

@@ -236,7 +236,8 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
     }
 
     async fn remains(&self) -> Option<Error> {
-        let (cluster, limit) = (self.kube.reference(), (&self.clock, self.request_timeout));
+        let cluster = self.kube.reference();
+        let limit = (&self.clock, self.request_timeout);
         deleted::remains(&self.own, limit, &cluster.namespace, Some(&cluster.name)).await
     }
 

@@ -364,7 +364,8 @@ impl Fleet {
         let mut waves = BTreeMap::new();
         let mut clusters = BTreeMap::new();
         for (at, item) in self.waves.iter().enumerate() {
-            let (wave, field) = (&item.value, format!("waves[{at}]"));
+            let wave = &item.value;
+            let field = format!("waves[{at}]");
             if let Some(first) = waves.insert(wave.name.to_string(), line(item)) {
                 let why = format!("the wave on line {first} is also named {}", wave.name);
                 return wrong(line(item), field, why);
@@ -661,7 +662,8 @@ mod tests {
             "jwtFile",
             "jwtAudience",
         ] {
-            let (login, token) = (&format!("{field}: a\n"), "tokenFile: t\n");
+            let login = &format!("{field}: a\n");
+            let token = "tokenFile: t\n";
             assert_eq!(&merged(login, token), login);
             assert_eq!(merged(token, login), token);
         }

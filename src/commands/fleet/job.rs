@@ -100,7 +100,8 @@ fn end_stream(
     screen: Screen,
     error: &Error,
 ) -> Result<ExitCode, Error> {
-    let (code, mut body) = (error.exit_code(), error.body());
+    let code = error.exit_code();
+    let mut body = error.body();
     Suggestions::of_target(target).error(Some(&mut body));
     // The error is also in the stream, so a failed write to stderr loses nothing.
     let _ = outcome::error(&mut io::stderr().lock(), screen.err, &body);
@@ -134,7 +135,8 @@ pub(super) async fn run_index(
     read_job: &impl AsyncFn(&str) -> Result<Option<WaveJob>, Error>,
     progress: &Progress,
 ) -> Result<ControlFlow<()>, Error> {
-    let (wave, stop) = (schedule.members[at].wave, schedule.stop);
+    let wave = schedule.members[at].wave;
+    let stop = schedule.stop;
     let admitted = before_any_change(stop, admit(schedule, at, read_job, progress)).await?;
     if admitted.is_break() || schedule.upgrade(wave, vec![at], progress).await.is_break() {
         schedule.report_unfinished();
@@ -160,7 +162,9 @@ async fn admit(
     read_job: &impl AsyncFn(&str) -> Result<Option<WaveJob>, Error>,
     progress: &Progress,
 ) -> Result<ControlFlow<()>, Error> {
-    let (fleet, clusters, member) = (schedule.fleet, schedule.clusters, &schedule.members[at]);
+    let fleet = schedule.fleet;
+    let clusters = schedule.clusters;
+    let member = &schedule.members[at];
     let job_of = async |wave: usize| {
         let name = fleet.job_name(&fleet.waves[wave].value);
         let missing = || not_started(&format!("Job {name} does not exist"));

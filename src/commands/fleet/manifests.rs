@@ -99,7 +99,8 @@ impl Located {
         let credential = credentials::of(&self.member, self.login());
         let is_wave_account = matches!(&credential, Some(Credential::ServiceAccount { name, .. })
             if self.is_wave_account(name, fleet, namespace));
-        let (cluster, access) = (&self.member.id.cluster, &mut self.member.entry.access);
+        let cluster = &self.member.id.cluster;
+        let access = &mut self.member.entry.access;
         let own_audience = || format!("baoctl:{cluster}");
         match credential {
             Some(Credential::PodToken) => {
@@ -120,7 +121,8 @@ impl Located {
 
     /// Refuses a login with which the Job would fail. Call it after [`Self::restrict_login`].
     fn check_login(&self, fleet: &Fleet, namespace: &str, screen: Screen) -> Result<(), Error> {
-        let (member, id) = (&self.member, &self.member.id);
+        let member = &self.member;
+        let id = &self.member.id;
         // A cluster in another context is not read, so its kind is unknown. Use the Helm chart's
         // login defaults, which are the strictest case.
         let audience = match credentials::of(member, &CHART.login) {

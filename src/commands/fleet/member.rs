@@ -115,7 +115,8 @@ pub(super) async fn resolve(
     let mut lines = BTreeMap::new();
     for (at, wave) in fleet.waves.iter().enumerate() {
         for item in &wave.value.clusters {
-            let (entry, line) = (item.value.in_wave(&wave.value), line(item));
+            let entry = item.value.in_wave(&wave.value);
+            let line = line(item);
             let entries = match &entry.selector {
                 None => vec![entry],
                 Some(selector) => {
@@ -324,7 +325,8 @@ impl Shared {
             let message = format!("the settings on line {line} do not apply to {id}: {why}");
             return Err(Error::new(ExitCode::Usage, message));
         }
-        let (version, image) = (self.to.clone(), member.image());
+        let version = self.to.clone();
+        let image = member.image();
         let goal = match strategy {
             FleetStrategy::Rolling if member.sets_image() => Goal::SetImage { version, image },
             FleetStrategy::Rolling => Goal::To {
@@ -340,10 +342,8 @@ impl Shared {
         let snapshot = member
             .takes_snapshot()
             .then(|| self.snapshot_file(member, now));
-        let (target, change) = (
-            self.target_of(&member.entry),
-            self.change(&member.entry, snapshot),
-        );
+        let target = self.target_of(&member.entry);
+        let change = self.change(&member.entry, snapshot);
         let subcommand = match strategy {
             FleetStrategy::Rolling => "upgrade rolling",
             FleetStrategy::BlueGreen => "upgrade bluegreen",
@@ -393,7 +393,8 @@ impl Shared {
             .context
             .iter()
             .map(|it| format!("{}_", utf8_percent_encode(it, UNSAFE_IN_FILE_NAME)));
-        let (context, cluster) = (context.collect::<String>(), &member.id.cluster);
+        let context = context.collect::<String>();
+        let cluster = &member.id.cluster;
         let time = now.strftime("%Y%m%dT%H%M%SZ");
         let name = shortened(format!("{context}{}_{}", cluster.namespace, cluster.name));
         self.snapshot_dir.join(format!("{name}_{time}.snap"))

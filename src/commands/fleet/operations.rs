@@ -192,10 +192,8 @@ impl<C: Connector> Operations<'_, C> {
     /// Returns the flags to add to a suggested command, so that it connects to this member.
     fn flags(&self) -> Suggestions {
         let entry = &self.member.entry;
-        let (target, change) = (
-            self.shared.target_of(entry),
-            self.shared.change(entry, None),
-        );
+        let target = self.shared.target_of(entry);
+        let change = self.shared.change(entry, None);
         Suggestions::of(&Typed::of_change("resume", &target, &change))
     }
 

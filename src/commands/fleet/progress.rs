@@ -46,7 +46,8 @@ impl Progress {
     pub(super) fn of_cluster(&self, cluster: ClusterId) -> EventSink {
         let progress = Self(self.0.clone());
         Box::new(move |at, event| {
-            let (cluster, event) = (cluster.clone(), Box::new(event.clone()));
+            let cluster = cluster.clone();
+            let event = Box::new(event.clone());
             progress.send(at, FleetEventKind::ClusterEvent { cluster, event });
         })
     }

@@ -167,7 +167,9 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         pending: Vec<usize>,
         progress: &Progress,
     ) -> ControlFlow<()> {
-        let (clusters, members, stop) = (self.clusters, self.members, self.stop);
+        let clusters = self.clusters;
+        let members = self.members;
+        let stop = self.stop;
         let wave = &self.fleet.waves[wave].value;
         let started = FleetEventKind::WaveStarted {
             wave: wave.name.to_string(),
@@ -232,7 +234,8 @@ impl<'a, C: Clusters> Schedule<'a, C> {
         let mut soaks = vec![Soak::new(soak); members.len()];
         let mut is_announced = false;
         loop {
-            let (mut left, mut has_failed) = (Duration::ZERO, false);
+            let mut left = Duration::ZERO;
+            let mut has_failed = false;
             let observed = self.observe(members).await?;
             for ((at, soak), health) in members.iter().zip(&mut soaks).zip(observed) {
                 let report = &mut self.reports[*at];

@@ -95,7 +95,8 @@ fn label(text: &str) -> Result<(), String> {
 
 fn selector(text: &str) -> Result<(), String> {
     static SYNTAX: LazyLock<Result<Regex, regex::Error>> = LazyLock::new(|| {
-        let (key, value) = ("[A-Za-z0-9][A-Za-z0-9_./-]*", "[A-Za-z0-9_.-]*");
+        let key = "[A-Za-z0-9][A-Za-z0-9_./-]*";
+        let value = "[A-Za-z0-9_.-]*";
         let test = format!(" *(==?|!=) *{value}| +(in|notin) *\\( *{value}( *, *{value})* *\\)");
         let term = format!(" *(! *{key}|{key}({test})?) *");
         Regex::new(&format!("^{term}(,{term})*$"))

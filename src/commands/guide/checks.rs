@@ -57,7 +57,8 @@ fn triage<'a>(
     findings: &'a [Finding],
     asked: &[Question],
 ) -> Result<Vec<(Question, &'a Finding)>, Vec<Finding>> {
-    let (mut open, mut others) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut others = Vec::new();
     for (finding, _) in reported(findings) {
         match Question::of(finding).filter(|it| !asked.contains(it)) {
             Some(question) => open.push((question, finding)),
@@ -108,7 +109,8 @@ impl<E: Environment> Guide<'_, E> {
         &mut self,
         applies: fn(&Finding) -> bool,
     ) -> Result<(SessionOf<E>, Vec<Finding>), Error> {
-        let (mut session, mut asked) = (self.log_in().await?, Vec::new());
+        let mut session = self.log_in().await?;
+        let mut asked = Vec::new();
         loop {
             let work = self.user.unless_stopped(self.findings(&session));
             let mut findings = session.leaving_no_token(work).await?;

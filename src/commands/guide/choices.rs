@@ -199,7 +199,8 @@ impl<E: Environment> Guide<'_, E> {
 
     /// Returns whether an OpenBaoCluster declares an upgrade, after asking to take it over if it has started.
     async fn take_over(&mut self, seen: &Seen<E>) -> Result<bool, Error> {
-        let (cluster, observed) = (seen.cluster(), &seen.observed);
+        let cluster = seen.cluster();
+        let observed = &seen.observed;
         let stage = declared::stage(cluster, observed);
         if self.image.is_none()
             && self.to == cluster.spec.version.parse().ok()

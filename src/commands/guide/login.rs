@@ -206,7 +206,8 @@ impl<E: Environment> Guide<'_, E> {
         run: &SessionOf<E>,
         is_running: &Cell<bool>,
     ) -> Option<Token> {
-        let (clock, policy) = (&run.kubernetes.clock, format!("baoctl-{}", nonce()));
+        let clock = &run.kubernetes.clock;
+        let policy = format!("baoctl-{}", nonce());
         let mut token = None;
         while is_running.get() {
             let observed = Box::pin(engine::observe(own.ports(), Freshness::Fresh)).await;

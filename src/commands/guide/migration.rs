@@ -148,7 +148,8 @@ impl<E: Environment> Guide<'_, E> {
 
     /// The configuration can contain credentials, so it is not printed.
     async fn write_configuration(&self, seen: &Seen<E>, store: &Store) -> Result<String, Error> {
-        let (kubernetes, cluster) = (&seen.session.kubernetes, seen.cluster());
+        let kubernetes = &seen.session.kubernetes;
+        let cluster = seen.cluster();
         let server = seen.server().await;
         let server = server.as_ref().ok_or_else(|| {
             Error::new(

@@ -345,7 +345,8 @@ impl<E: Environment> Guide<'_, E> {
                 .filter(|it| self.in_menu.contains(&it.id)),
         );
         let unchecked = Box::pin(self.withhold_token(&session)).await?;
-        let (request, is_running) = (self.request()?, Cell::new(true));
+        let request = self.request()?;
+        let is_running = Cell::new(true);
         let run = async {
             let ended = self
                 .environment

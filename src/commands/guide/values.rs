@@ -70,7 +70,8 @@ pub(super) fn has_target(observed: &Observation, to: &Version) -> bool {
 
 impl<E: Environment> Seen<E> {
     pub(super) async fn server(&self) -> Option<Server> {
-        let (kube, set) = (self.session.ports().kube, self.observed.voters.known()?);
+        let kube = self.session.ports().kube;
+        let set = self.observed.voters.known()?;
         let servers = kube.servers(self.cluster(), set, Inspection::Objects).await;
         servers.ok()?.into_iter().next()
     }
@@ -112,10 +113,8 @@ impl<E: Environment> Guide<'_, E> {
         self.user.say(
             "With a tag in your values, new versions of the chart no longer upgrade the server.",
         );
-        let (chart, values) = (
-            seen.session.kubernetes.kube.installed_chart().await,
-            image_values(&current, &next).join("\n"),
-        );
+        let chart = seen.session.kubernetes.kube.installed_chart().await;
+        let values = image_values(&current, &next).join("\n");
         let (action, values) = match &chart {
             Some(chart) => ("Set this", nested(&chart.path, &values)),
             None => (

@@ -61,8 +61,10 @@ impl<E: Environment> Guide<'_, E> {
         (condition, setting): (&str, &str),
         mut is_met: impl AsyncFnMut(&Seen<E>) -> Result<(), Option<String>>,
     ) -> Result<(), Error> {
-        let (mut busy, mut unread) = (None, None);
-        let (mut causes, mut problems) = (Causes::default(), Vec::<Problem>::new());
+        let mut busy = None;
+        let mut unread = None;
+        let mut causes = Causes::default();
+        let mut problems = Vec::<Problem>::new();
         let mut checked_at = seen.session.kubernetes.clock.monotonic();
         let mut revision = self.user.unless_stopped(seen.helm_revision()).await?;
         let mut deployed = revision;

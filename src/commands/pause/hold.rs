@@ -37,7 +37,8 @@ pub(super) async fn set<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     result: &mut UpgradeResult,
 ) -> Result<Rollout, Error> {
-    let (hold, cluster) = (kubernetes.kube.chart_hold(), kubernetes.kube.reference());
+    let hold = kubernetes.kube.chart_hold();
+    let cluster = kubernetes.kube.reference();
     if hold == ChartHold::Unneeded {
         return Ok(Rollout::Controlled);
     }

@@ -63,7 +63,8 @@ pub(super) async fn run(
     let mut code = ExitCode::Ok;
     if arguments.wait {
         let stop = signals::listen(arguments.timeout)?;
-        let (rest, asked) = (pin!(wait::at_rest(&kubernetes)), pin!(stop.asked()));
+        let rest = pin!(wait::at_rest(&kubernetes));
+        let asked = pin!(stop.asked());
         let waited = match select(rest, asked).await {
             Either::Left((Ok(seen), _)) => seen,
             // The pause is already recorded. Report the failure in the result, because a plain

@@ -26,8 +26,10 @@ const PAUSE: Duration = Duration::from_secs(1);
 pub(super) async fn at_rest<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
 ) -> Result<String, Error> {
-    let (kube, clock) = (kubernetes.with_deadlines(), &kubernetes.clock);
-    let (mut idle_since, mut silence) = (None, Silence::default());
+    let kube = kubernetes.with_deadlines();
+    let clock = &kubernetes.clock;
+    let mut idle_since = None;
+    let mut silence = Silence::default();
     loop {
         let (cluster, lease) = futures::join!(kube.cluster(Freshness::Fresh), kube.lease());
         if let Some(error) = cluster.as_ref().err().or(lease.as_ref().err())

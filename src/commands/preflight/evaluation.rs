@@ -263,7 +263,8 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         run: &RunRecord,
         survey: &Survey,
     ) -> Option<Fact<Vec<Replacement>>> {
-        let (kubernetes, set) = (&self.session.kubernetes, survey.observed.voters.known()?);
+        let kubernetes = &self.session.kubernetes;
+        let set = survey.observed.voters.known()?;
         let pods = Some(replacement::pending(set, run, &run.cures)).filter(|it| !it.is_empty())?;
         let read = kubernetes
             .kube

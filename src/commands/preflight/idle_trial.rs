@@ -56,7 +56,8 @@ pub(in crate::commands) async fn try_restart<T: Transport, C: Clock + Clone + 's
     proof: Proof,
     secret: SealSecret,
 ) -> Result<(), Error> {
-    let (kubernetes, observed) = (&session.kubernetes, &first.observed);
+    let kubernetes = &session.kubernetes;
+    let observed = &first.observed;
     let marker = marker(first);
     let age = |file: &PathBuf| file.metadata().ok()?.modified().ok()?.elapsed().ok();
     let age = marker.as_ref().and_then(age).unwrap_or(Duration::MAX);

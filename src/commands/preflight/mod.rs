@@ -343,7 +343,8 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     context: ReportContext<'_>,
 ) -> Vec<Finding> {
     let session = checks.session;
-    let (mut findings, mut survey) = (evaluation.findings, evaluation.survey);
+    let mut findings = evaluation.findings;
+    let mut survey = evaluation.survey;
     let is_selected = |id: CheckId| check_ids::is_selected(id, &arguments.only);
     let passes = |all: &[Finding]| {
         !all.iter()
@@ -426,7 +427,8 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
     if !arguments.trial.is_forced {
         findings.extend(Box::pin(idle::check_changed_key(session, reading, screen)).await?);
     } else if let Some(screen) = screen {
-        let (assignment, new_devices) = (Assignment::new(Reason::Requested), BTreeSet::new());
+        let assignment = Assignment::new(Reason::Requested);
+        let new_devices = BTreeSet::new();
         let planned =
             Planned::of_template(&session.kubernetes, cluster, Some(&new_devices), assignment);
         let planned = Box::pin(planned).await?;

@@ -69,7 +69,8 @@ pub(crate) async fn read_with_retries<C: Clock + 'static>(
     observed: &Observation,
     comparing: Comparing<'_>,
 ) -> Result<Comparison, Error> {
-    let (clock, began) = (&kubernetes.clock, kubernetes.clock.monotonic());
+    let clock = &kubernetes.clock;
+    let began = kubernetes.clock.monotonic();
     // Otherwise, the checks have the better explanation.
     let is_up = observed
         .workloads()
@@ -112,7 +113,8 @@ pub(super) async fn read_for<C: Clock + 'static>(
     first: &FirstObservation,
     aim: Aim<'_>,
 ) -> Result<Comparison, Error> {
-    let (observed, goal) = (&first.observed, aim.goal);
+    let observed = &first.observed;
+    let goal = aim.goal;
     Ok(if let Err(pending) = comparable(observed) {
         pending.into()
     } else if observed.recorded_run().is_some() || matches!(goal, Goal::Restart) {

@@ -49,7 +49,8 @@ fn input_error(why: &str) -> Error {
 
 /// Reads files, directories and standard input. Returns `None` without any.
 pub(super) fn read(paths: &[PathBuf]) -> Result<Option<Manifests>, Error> {
-    let (mut manifests, mut size) = (Manifests::default(), 0);
+    let mut manifests = Manifests::default();
+    let mut size = 0;
     let mut pending: Vec<PathBuf> = paths.iter().rev().cloned().collect();
     while let Some(path) = pending.pop() {
         let unread = |error: io::Error| input_error(&format!("{}: {error}", path.display()));

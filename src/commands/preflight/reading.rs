@@ -132,7 +132,8 @@ impl Reading {
         aim: Aim<'_>,
     ) -> Result<(), Error> {
         let kubernetes = &session.kubernetes;
-        let (clock, began) = (&kubernetes.clock, kubernetes.clock.monotonic());
+        let clock = &kubernetes.clock;
+        let began = kubernetes.clock.monotonic();
         loop {
             let first = &self.first;
 
@@ -160,7 +161,8 @@ impl Reading {
         &mut self,
         kubernetes: &KubeSession<C>,
     ) -> Result<(), Error> {
-        let (kube, observed) = (&kubernetes.kube, &self.first.observed);
+        let kube = &kubernetes.kube;
+        let observed = &self.first.observed;
         if let Some((cluster, set)) = observed.user_managed().zip(observed.voters.known()) {
             let read = || kube.read_servers_with(cluster, set, Inspection::Objects, None);
             let servers = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
@@ -216,8 +218,10 @@ impl Reading {
         process: (&Events, &str),
         run: &Run,
     ) -> Result<(), Failure> {
-        let (kube, first) = (session.kubernetes.kube.as_ref(), &self.first);
-        let (clock, servers) = (&session.kubernetes.clock, self.evidence.servers());
+        let kube = session.kubernetes.kube.as_ref();
+        let first = &self.first;
+        let clock = &session.kubernetes.clock;
+        let servers = self.evidence.servers();
         let found = Box::pin(in_containers(kube, clock, &first.observed, servers)).await;
         self.evidence.volume_version = match (found, first.observed.voters.known()) {
             (Some(version), _) => VolumeVersion::Known(version),

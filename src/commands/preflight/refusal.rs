@@ -43,7 +43,8 @@ pub(crate) fn extend_ca_error(error: Error, findings: &[Finding], last: Vec<Next
 /// The names of the flags that these findings lack, or whose values they can come from.
 fn flags_for(findings: &[Finding]) -> Vec<&str> {
     let stops = |id| findings.iter().any(|it| it.id == id && it.verdict.stops());
-    let (mut flags, causes) = (Vec::new(), stopping_findings(findings));
+    let mut flags = Vec::new();
+    let causes = stopping_findings(findings);
     for (finding, _) in causes {
         flags.extend(finding.missing_flags.iter().map(MissingFlag::name));
         flags.extend((finding.id == CheckId::AuthLogin).then_some("--auth-role"));

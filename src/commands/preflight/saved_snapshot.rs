@@ -13,7 +13,9 @@ use crate::model::{
 };
 
 fn sha256(file: &str) -> io::Result<String> {
-    let (mut file, mut digest, mut piece) = (File::open(file)?, Sha256::new(), vec![0; 64 << 10]);
+    let mut file = File::open(file)?;
+    let mut digest = Sha256::new();
+    let mut piece = vec![0; 64 << 10];
     while let count @ 1.. = file.read(&mut piece)? {
         digest.update(&piece[..count]);
     }

@@ -38,10 +38,8 @@ pub(in crate::commands) async fn seal_log<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     observed: &Observation,
 ) -> Option<(String, Vec<String>)> {
-    let (leader, kind) = (
-        cluster_ids::leader_for_token(observed).ok()?,
-        session.nodes.external_seal()?,
-    );
+    let leader = cluster_ids::leader_for_token(observed).ok()?;
+    let kind = session.nodes.external_seal()?;
     Some((
         kind,
         session
@@ -98,7 +96,8 @@ pub(super) async fn reviewer_tokens<T: Transport, C: Clock + 'static>(
     survey: &Survey,
 ) -> Option<Fact<Vec<ReviewerToken>>> {
     const OWN_CA: &str = "/var/run/secrets/kubernetes.io/serviceaccount/ca.crt";
-    let (leader, nodes) = (leader_with_token(survey)?, &session.nodes);
+    let leader = leader_with_token(survey)?;
+    let nodes = &session.nodes;
     let read = async {
         let mut storing = Vec::new();
         for mount in nodes.kubernetes_logins(leader).await? {

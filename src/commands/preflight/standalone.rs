@@ -95,7 +95,8 @@ async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
     request: &Request,
     reading: &Reading,
 ) -> Result<Vec<Finding>, Error> {
-    let (kube, clock) = (&session.kubernetes.kube, &session.kubernetes.clock);
+    let kube = &session.kubernetes.kube;
+    let clock = &session.kubernetes.clock;
     let is_repeated = request.policy().is_unattended() && !request.change.trial.is_waived;
     let Some(commit) =
         Commit::of(&reading.first.observed, reading.servers()).filter(|_| is_repeated)

@@ -155,7 +155,8 @@ fn check_format(found: &Value, known: &'static str) -> Result<(), LineError> {
 
 /// Converts a line that release 001a41e wrote to the current format, by adding the missing fields.
 fn migrated(line: &Value, recording: &[(usize, &[u8])]) -> Value {
-    let (event, result) = (&line["event"], &line["result"]);
+    let event = &line["event"];
+    let result = &line["result"];
     let mut migrated = line.clone();
     let mut add = |pointer: &str, field: &str, value: Value| {
         if let Some(Value::Object(fields)) = migrated.pointer_mut(pointer) {

@@ -136,7 +136,8 @@ fn waivers(scenario: &Scenario) -> Vec<Waiver> {
     let said = waivers
         .iter()
         .any(|one| matches!(one, Waiver::AcceptOneWay | Waiver::AllowNoSnapshot));
-    let (from, to) = (&scenario.cluster.version, &scenario.to);
+    let from = &scenario.cluster.version;
+    let to = &scenario.to;
     let needs_consent = is_one_way(from, to) || may_be_one_way(VersionData::built_in(), from, to);
     if !said && !scenario.exact_waivers && needs_consent {
         waivers.push(Waiver::AcceptOneWay);

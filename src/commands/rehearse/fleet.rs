@@ -131,7 +131,8 @@ impl Simulated<'_> {
     /// A simulation of one of the fleet's clusters before its upgrade.
     fn simulate(&self, member: &Member) -> Result<Simulation, Error> {
         let mut scenario = Scenario::undisturbed(self.shared.to.clone());
-        let (shape, reference) = (&mut scenario.cluster, &member.id.cluster);
+        let shape = &mut scenario.cluster;
+        let reference = &member.id.cluster;
         shape.namespace.clone_from(&reference.namespace);
         shape.name.clone_from(&reference.name);
         if let Some(from) = &self.arguments.from {
@@ -172,7 +173,8 @@ impl Simulated<'_> {
             _ => self.simulate(member)?,
         };
         let (sender, receiver) = sync_channel(0);
-        let (approved, stop) = (approved.clone(), stop.clone());
+        let approved = approved.clone();
+        let stop = stop.clone();
         let thread = thread::Builder::new().stack_size(STACK).spawn(move || {
             let document = simulation.upgrade(&approved, sender, &stop);
             (simulation, document)

@@ -288,7 +288,8 @@ impl Simulation {
 
     /// Sets the annotation of `baoctl pause`, as the user of the rehearsal.
     fn pause(&self) {
-        let (shape, mut world) = (&self.scenario.cluster, self.world.lock());
+        let shape = &self.scenario.cluster;
+        let mut world = self.world.lock();
         let now = world.now();
         let pause = json!({ "by": USER, "at": now.wall() }).to_string();
         let annotations = json!({ "baoctl.openbao.org/pause-requested": pause });

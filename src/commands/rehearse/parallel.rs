@@ -171,7 +171,9 @@ fn each(
         // Move the sender here so that every return drops it, which releases waiting workers.
         let allow = allow;
         for _ in 0..cores {
-            let (list, enough, send) = ((&list, &allowed), &enough, send.clone());
+            let list = (&list, &allowed);
+            let enough = &enough;
+            let send = send.clone();
             thread::Builder::new()
                 .stack_size(STACK)
                 .spawn_scoped(scope, move || work(list, enough, screen, &send))

@@ -229,7 +229,10 @@ fn run_processes(
     }
     let stage = Executor::new(world.clone(), pace, called)?;
     let snapshot = SnapshotFile::of(scenario);
-    let (mut killed, mut again, mut promotes, mut forward) = (0, 0, false, false);
+    let mut killed = 0;
+    let mut again = 0;
+    let mut promotes = false;
+    let mut forward = false;
     let type_again = || {
         world.lock().oracle.begun_again();
         pause(&stage, &world, BEFORE_NEXT_COMMAND);

@@ -144,7 +144,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     }
 
     async fn find_missing_flags(&self, view: &View) -> Vec<MissingFlag> {
-        let (session, lock) = (self.session, &self.arguments.lock);
+        let session = self.session;
+        let lock = &self.arguments.lock;
         let mut flags = Vec::new();
         if view.leader().is_some() && self.needs_token() {
             flags.extend(session.missing_flags.iter().cloned());
@@ -188,7 +189,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let session = self.session;
         match failure {
             Failure::Both(both) => {
-                let (first, second) = (self.explained(both.0), self.explained(both.1).body());
+                let first = self.explained(both.0);
+                let second = self.explained(both.1).body();
                 let known = first.body().next_steps;
                 let reason = NextStep::note(format!("Also, {}", second.message));
                 let steps = [reason].into_iter().chain(second.next_steps);

@@ -204,7 +204,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         if !is_due || self.request.options.skips_trial || self.session.is_simulated {
             return Ok(None);
         }
-        let (session, assignment) = (self.session, Assignment::new(Reason::FewVoters));
+        let session = self.session;
+        let assignment = Assignment::new(Reason::FewVoters);
         let planned = Planned::of_template(
             &session.kubernetes,
             &session.cluster,

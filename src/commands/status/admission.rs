@@ -166,9 +166,11 @@ fn changes_cluster(command: &Command) -> bool {
 
 impl Admission<'_> {
     fn steps(&self, steps: &[NextStep]) -> Vec<NextStep> {
-        let (mut admitted, mut instead) = (Vec::new(), Vec::new());
+        let mut admitted = Vec::new();
+        let mut instead = Vec::new();
         // An earlier step, such as a change to the template, can make a later command acceptable.
-        let (mut has_precondition, mut has_way) = (false, false);
+        let mut has_precondition = false;
+        let mut has_way = false;
         for step in steps.iter().map(|it| self.completed(it)) {
             let command = step.command.as_ref().filter(|it| changes_cluster(it));
             match command.and_then(|it| self.obstacle(it)) {

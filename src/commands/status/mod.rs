@@ -428,7 +428,8 @@ async fn report_repair<C: Clock + Clone + 'static>(
             let step = repair
                 .step()
                 .map_or_else(|| "none".to_owned(), ToString::to_string);
-            let (what, user) = (repair.goal.noun(), &repair.user);
+            let what = repair.goal.noun();
+            let user = &repair.user;
             status.problems = vec![format!(
                 "the {what} that {user} started is unfinished. Next step: {step}"
             )];

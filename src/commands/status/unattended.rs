@@ -15,7 +15,8 @@ use crate::{
 };
 
 pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, report: &mut Report) {
-    let (kube, clock) = (&session.kubernetes.kube, &session.kubernetes.clock);
+    let kube = &session.kubernetes.kube;
+    let clock = &session.kubernetes.clock;
     let limit = of_requests(session.kubernetes.request_timeout);
     // A run stores its result before it exits, so this order never finds an exit without its result.
     let runner = within_or(clock, limit, kube.runner(), |_| Runner::default()).await;
@@ -28,7 +29,8 @@ pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, repor
         objects = within_or(clock, limit, kube.objects_of_result(), |_| None).await;
     }
     let mut result = stored.map(|it| it.for_objects(objects.as_ref()));
-    let (assessment, cluster) = (&mut report.assessment, &session.cluster.reference);
+    let assessment = &mut report.assessment;
+    let cluster = &session.cluster.reference;
     let problem = runner_problem(&runner, result.as_ref(), cluster, clock.wall());
     let template = report.status.template.as_ref();
     let has_outdated_config = template.is_some_and(|it| !it.outdated_config.is_empty());

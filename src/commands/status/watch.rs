@@ -47,7 +47,8 @@ where
     let told = |status: &UpgradeStatus| {
         suggestions.document(Document::UpgradeStatus(Box::new(status.clone())))
     };
-    let (mut silence, mut refused) = (Silence::default(), 0);
+    let mut silence = Silence::default();
+    let mut refused = 0;
     let code = loop {
         let mut report = match select(pin!(observe()), pin!(stop.asked())).await {
             Either::Left((seen, _)) => seen,
@@ -136,7 +137,8 @@ mod tests {
     #[test]
     fn waiting_ends_when_the_upgrade_is_finished_paused_or_halted() {
         let mut status = UpgradeStatus::new(ExitCode::Ok);
-        let (unheld, held) = (true, false);
+        let unheld = true;
+        let held = false;
         assert_eq!(ended(&status, unheld, false), None, "no observation");
         status.cluster = Some(ClusterRef {
             namespace: "vault".to_owned(),

@@ -58,7 +58,8 @@ pub(super) async fn run(
         arguments.cluster.as_deref(),
     )
     .await?;
-    let (reference, now) = (kubernetes.kube.reference().clone(), kubernetes.clock.wall());
+    let reference = kubernetes.kube.reference().clone();
+    let now = kubernetes.clock.wall();
     let path = arguments.file.clone().unwrap_or_else(|| {
         let time = now.strftime("%Y%m%dT%H%M%SZ");
         PathBuf::from(format!("baoctl-support-{}-{time}.tar.gz", reference.name))

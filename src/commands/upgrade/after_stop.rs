@@ -32,7 +32,8 @@ pub(super) fn complete_result(
     before: &Cluster,
     user: &str,
 ) {
-    let (run, last) = (&outcome.run, &*outcome.last);
+    let run = &outcome.run;
+    let last = &*outcome.last;
     let stored = last.cluster.known().and_then(|it| it.run.known());
     if let Some(stored) = stored {
         result.recorded = stored.as_ref().is_some_and(|it| it.id == run.id);

@@ -46,7 +46,8 @@ pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     );
     let needs_consent = irreversible::needs_consent(&request.versions, record, observed);
     let word = version_to_type(record, needs_consent);
-    let (yes, look) = (request.change.run.yes, request.screen.err);
+    let yes = request.change.run.yes;
+    let look = request.screen.err;
     if !(yes && word.is_none()) && prompt::can_ask() {
         session.forget_token().await;
     }
@@ -78,7 +79,9 @@ pub(super) async fn ask_about_doubts<T: Transport, C: Clock + 'static>(
 
 /// Builds the text of the confirmation prompt. `way` says whether the upgrade can be undone.
 fn prompt_text(cluster: &str, run: &Run, way: &str) -> String {
-    let (resumed, cures, run) = (run.resumed, &run.record.cures, &*run.record);
+    let resumed = run.resumed;
+    let cures = &run.record.cures;
+    let run = &*run.record;
     if !cures.is_empty() && !resumed {
         let pods: Vec<&str> = cures.iter().map(PodName::as_str).collect();
         return format!(

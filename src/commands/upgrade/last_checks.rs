@@ -56,10 +56,13 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             evaluation,
             trial,
         } = checked;
-        let (session, screen) = (self.session, self.request.screen);
-        let (mut survey, mut findings) = (evaluation.survey, evaluation.findings);
+        let session = self.session;
+        let screen = self.request.screen;
+        let mut survey = evaluation.survey;
+        let mut findings = evaluation.findings;
         session.kubernetes.kube.allow_account_creation();
-        let (mut later, mut falls_short) = (Vec::new(), false);
+        let mut later = Vec::new();
+        let mut falls_short = false;
         if survey.login_deferred {
             later = Box::pin(checks.evaluate_after_login(&run.record, &mut survey)).await;
         }
@@ -181,7 +184,8 @@ async fn run_trial_and_seal_test<T: Transport, C: Clock + Clone + 'static>(
         };
         tried = Box::pin(trial.announced(screen, session, observed, access)).await;
     }
-    let (nodes, findings) = (&session.nodes, &mut tried.findings);
+    let nodes = &session.nodes;
+    let findings = &mut tried.findings;
     if !findings.iter().any(|it| it.verdict.stops())
         && !nodes.has_working_seal()
         && seal::is_tested_first(run, observed)

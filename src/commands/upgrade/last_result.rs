@@ -54,7 +54,8 @@ pub(super) async fn report(
     ended: Result<Ended, Error>,
 ) -> ExitCode {
     let ended = ended.unwrap_or_else(|error| print_error(request, &error));
-    let (clock, limit) = (SystemClock::start(), request.target.request_timeout);
+    let clock = SystemClock::start();
+    let limit = request.target.request_timeout;
     let mut failure = (ended.code != ExitCode::Ok).then(|| Failure::of(request, &ended));
     if let Some(kube) = kube.filter(|_| !request.dry_run) {
         let is_in_pod = request.typed.is_portable();

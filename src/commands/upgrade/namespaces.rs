@@ -37,7 +37,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         awaited: &[NamespaceSeal],
         show: &mut Show,
     ) -> Result<(), Error> {
-        let (session, clock) = (self.session, &self.session.kubernetes.clock);
+        let session = self.session;
+        let clock = &self.session.kubernetes.clock;
         let deadline = clock.monotonic() + SETTLES.unsigned_abs();
         loop {
             let observed = Box::pin(engine::observe(session.ports(), Freshness::Watched)).await;

@@ -94,7 +94,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         first: &FirstObservation,
         show: &mut Show,
     ) -> Result<Next, Exit> {
-        let (is_cure, earlier) = (run.record.is_cure(), show.result.run.clone());
+        let is_cure = run.record.is_cure();
+        let earlier = show.result.run.clone();
         let namespaces = Box::pin(self.namespaces_to_await(&run, &first.observed)).await;
         let next = match Box::pin(self.run_engine(run, first, &namespaces, show)).await? {
             RunEnd::BeforeStart => {
@@ -118,7 +119,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         namespaces: &[NamespaceSeal],
         show: &mut Show,
     ) -> Result<RunEnd, Exit> {
-        let (flags, session) = (&self.request.change.run, self.session);
+        let flags = &self.request.change.run;
+        let session = self.session;
 
         self.begun.notify_one();
         let pause = first.cluster.pause_requested.clone();
@@ -196,7 +198,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 
     /// What a finished run leaves to the user.
     fn loose_ends(&self, run: &RunRecord) -> Vec<String> {
-        let (cluster, kube) = (&self.session.cluster, &self.session.kubernetes.kube);
+        let cluster = &self.session.cluster;
+        let kube = &self.session.kubernetes.kube;
         let is_useless = restorable(run).snapshot.is_none();
         let late = run.snapshot.as_ref().filter(|_| is_useless).map(|it| {
             format!(
@@ -255,7 +258,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 
     /// Updates the labels, and ends the cluster's pause as a run would. Returns the result's message.
     async fn relabel(&self, cluster: &Cluster, relabeling: &Relabeling) -> Result<String, Error> {
-        let (kubernetes, run) = (&self.session.kubernetes, &relabeling.run);
+        let kubernetes = &self.session.kubernetes;
+        let run = &relabeling.run;
         let revision = run.target.revision.as_deref().unwrap_or_default();
         let updated = unrecorded::relabel(
             self.session.ports(),

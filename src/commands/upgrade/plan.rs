@@ -38,7 +38,9 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
         trial,
     }: &Checked<'_, T, C>,
 ) -> Plan {
-    let (session, record, survey) = (checks.session, &*run.record, &evaluation.survey);
+    let session = checks.session;
+    let record = &*run.record;
+    let survey = &evaluation.survey;
     let plan = if !run.record.is_cure() {
         outline(record, survey, &evaluation.order_reason)
     } else {

@@ -172,7 +172,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         reading: &Reading,
         show: &mut Show,
     ) -> Result<(), Exit> {
-        let (pending, cluster) = (&reading.evidence.pending, &reading.first.cluster.reference);
+        let pending = &reading.evidence.pending;
+        let cluster = &reading.first.cluster.reference;
         if let Work::Relabel(relabeling) = work {
             show.result
                 .warnings

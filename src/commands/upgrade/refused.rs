@@ -57,7 +57,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         observed: &Observation,
         findings: &[Finding],
     ) -> Option<NextStep> {
-        let (request, cluster) = (self.request, &self.session.cluster.reference);
+        let request = self.request;
+        let cluster = &self.session.cluster.reference;
         if !self.policy.is_unattended()
             || !(irreversible::is_ahead(run, observed)
                 || may_be_one_way(&request.versions, &run.from, &run.target.version))
@@ -96,7 +97,8 @@ fn complete_command<T, C>(
     plan: &Plan,
     findings: &[Finding],
 ) -> Option<NextStep> {
-    let (request, consent) = (upgrade.request, upgrade.policy.consent);
+    let request = upgrade.request;
+    let consent = upgrade.policy.consent;
     let has_terminal = prompt::can_ask() && consent != Consent::Standing;
     let missing = missing_flags(upgrade.session, findings);
     let lacks_yes = consent == Consent::Missing && !request.dry_run;

@@ -129,8 +129,10 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     }
 
     async fn verify(&self, reading: &Reading, tests: Tests, show: &mut Show) -> Result<(), Error> {
-        let (session, request) = (self.session, self.request);
-        let (observed, pending) = (&reading.first.observed, &reading.evidence.pending);
+        let session = self.session;
+        let request = self.request;
+        let observed = &reading.first.observed;
+        let pending = &reading.evidence.pending;
         let waivers = request.change.waivers.waivers();
         let mut proof = Proof::None;
         let mut secret = trial::idle::secret(observed, reading.servers());

@@ -24,7 +24,8 @@ pub(super) fn problem(context: Context<'_>, logged: Option<&Membership>) -> Opti
 /// Open connections outlive the Service's DNS records, so nothing fails until a server restarts.
 fn missing_service(context: Context<'_>, logged: Option<&Membership>) -> Option<Problem> {
     let Context { observed, evidence } = context;
-    let (cluster, services) = (observed.cluster.known()?, evidence.services.known()?);
+    let cluster = observed.cluster.known()?;
+    let services = evidence.services.known()?;
     let name = (cluster.chart.as_ref()).map_or(&cluster.reference.name, |it| &it.headless_service);
     let listed = observed
         .membership
@@ -77,7 +78,8 @@ fn missing_service(context: Context<'_>, logged: Option<&Membership>) -> Option<
 /// Without a leader, nothing can update the addresses, so only a recovery helps.
 fn former_pod_ips(context: Context<'_>, logged: &Membership) -> Option<Problem> {
     let observed = context.observed;
-    let (cluster, set) = (observed.cluster.known()?, observed.voters.known()?);
+    let cluster = observed.cluster.known()?;
+    let set = observed.voters.known()?;
     // An address that no pod has could belong to a Service, unless the servers advertise their pod IPs.
     context.evidence.servers().iter().find(|server| {
         let address = server

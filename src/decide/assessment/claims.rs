@@ -122,7 +122,8 @@ pub(super) fn deleting(
     servers: &[Server],
     health: &ClusterHealth,
 ) -> Option<Problem> {
-    let (cluster, inventory) = (observed.cluster.known()?, &evidence.inventory);
+    let cluster = observed.cluster.known()?;
+    let inventory = &evidence.inventory;
     let claims = held_by_pods(observed, evidence);
     let mut pods: Vec<PodName> = claims.iter().map(|(pod, _)| (*pod).clone()).collect();
     pods.dedup();

@@ -121,7 +121,8 @@ fn lost_members_to_the_others(id: &str, groups: &Groups<'_>, evidence: &Evidence
 }
 
 pub(super) fn problem(split: &Split) -> Problem {
-    let (own, foreign) = (joined(&split.members), joined(&split.foreign));
+    let own = joined(&split.members);
+    let foreign = joined(&split.foreign);
     let (message, warning) = if split.is_certain {
         (
             format!(

@@ -39,7 +39,8 @@ impl Context<'_> {
     }
 
     fn lost_node(self, pod: &Pod) -> Option<Problem> {
-        let (name, node) = (&pod.pod.name, pod.node.as_ref()?);
+        let name = &pod.pod.name;
+        let node = pod.node.as_ref()?;
         let message = format!("{name} does not respond, and its node {node} is not Ready");
         let advice = format!("If {node} returns, {name} continues with its data");
         self.is_on_lost_node(pod)
@@ -65,13 +66,12 @@ impl Context<'_> {
         let warning = pod_failure::from_events(pod)
             .filter(|it| it.0 == Class::Volume)
             .map(|it| &it.1.message);
-        let (name, why) = (
-            &pod.pod.name,
-            pod.unschedulable
-                .iter()
-                .chain(warning)
-                .find(is_about_volume)?,
-        );
+        let name = &pod.pod.name;
+        let why = pod
+            .unschedulable
+            .iter()
+            .chain(warning)
+            .find(is_about_volume)?;
         let remedy = if pod.unschedulable.is_some() {
             "If the volume's node is cordoned or off, bring that node back first, unless you are \
              replacing it"

@@ -167,7 +167,8 @@ fn each_server(
     foreign: &[PodName],
     health: &ClusterHealth,
 ) -> (Vec<Server>, Vec<Problem>) {
-    let (mut servers, mut problems) = (Vec::new(), Vec::new());
+    let mut servers = Vec::new();
+    let mut problems = Vec::new();
     for pod in observed.workloads().flat_map(Workload::pod_names) {
         let is_foreign = foreign.contains(&pod);
         // If no server can be reached, the fault is in the connection, so do not assess the servers

@@ -28,7 +28,9 @@ pub(crate) const fn is_lost(condition: Option<ProblemId>) -> bool {
 impl Context<'_> {
     pub(super) fn no_leader(self, assessment: &Assessment) -> Option<Problem> {
         let health = Some(&assessment.health).filter(|it| it.is_down())?;
-        let (up, voters, quorum) = (health.serving, health.voters, health.quorum);
+        let up = health.serving;
+        let voters = health.voters;
+        let quorum = health.quorum;
         let message = unconfirmed::doubt(assessment, self.observed).map_or_else(
             || {
                 format!(

@@ -29,7 +29,8 @@ pub(super) fn majority(servers: &[Server], context: Context<'_>) -> Option<Strin
             && set.pod_names().any(|pod| pod == it.pod)
     };
     let voters: Vec<&Server> = servers.iter().filter(is_voter).collect();
-    let (all, others) = (voters.len(), usable(servers, context));
+    let all = voters.len();
+    let others = usable(servers, context);
     let note = |kind: &str, own: Vec<&String>, others: Vec<&String>| {
         let mut counts: BTreeMap<&String, usize> = others.into_iter().map(|it| (it, 0)).collect();
         for place in own {

@@ -77,7 +77,8 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     // the same if the run record is unreadable, because such an upgrade could then be in progress.
     let cluster = observed.cluster.known();
     let cluster = cluster.filter(|it| it.run.known().is_some() && !members::are_changing(observed));
-    let (whole, cluster) = (assessment.clone(), cluster.map(|it| &it.reference));
+    let whole = assessment.clone();
+    let cluster = cluster.map(|it| &it.reference);
     for problem in &mut assessment.problems {
         use ProblemId::{
             AheadOfLeader, Blocked, CorruptData, Empty, NodeLost, Removed, SeveralClusters,

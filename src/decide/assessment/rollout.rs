@@ -19,7 +19,8 @@ use crate::{
 /// Reports a hold, or a rollout without one. An unfinished run or repair has its own next steps.
 pub(super) fn problem(observed: &Observation, hold: &ChartHold, has_raft: bool) -> Option<Problem> {
     let cluster = observed.user_managed()?;
-    let (reference, set) = (&cluster.reference, observed.voters.known()?);
+    let reference = &cluster.reference;
+    let set = observed.voters.known()?;
     let is_idle = cluster.run == Fact::Known(None);
     if is_idle && has_raft && set.is_rolling() {
         let message = match set

@@ -207,7 +207,8 @@ impl<'a> Routes<'a> {
     }
 
     fn unready(&self, pod: &Pod) -> Option<Problem> {
-        let (name, context) = (&pod.pod.name, self.context);
+        let name = &pod.pod.name;
+        let context = self.context;
         let since = match pod.container {
             ContainerState::Running { since } if pod.restarts == 0 => since.max(pod.ready_since),
             _ => pod.ready_since,
@@ -225,7 +226,8 @@ impl<'a> Routes<'a> {
 
     /// The leader's port, if the Service targets none of its listeners. A sidecar may forward any port.
     fn missed_listener(&self, service: &Service) -> Option<u16> {
-        let (evidence, leader) = (self.context.evidence, &self.leader.pod);
+        let evidence = self.context.evidence;
+        let leader = &self.leader.pod;
         if self.leader.has_sidecar || !service.endpoints.contains(leader) {
             return None;
         }
@@ -239,7 +241,8 @@ impl<'a> Routes<'a> {
     /// Only its name ties a Service with a wrong selector to the cluster. If no server
     /// registers, the active Service has never had an endpoint, and no client uses it.
     fn without_endpoint(&self, is_healthy: bool) -> Option<Problem> {
-        let (observed, pod) = (self.context.observed, self.leader);
+        let observed = self.context.observed;
+        let pod = self.leader;
         let cluster = &observed.cluster.known()?.reference.name;
         let is_settled = pod.ready
             && pod.ready_since? + PUBLISHED < observed.at
@@ -267,7 +270,8 @@ impl<'a> Routes<'a> {
         let empty: Vec<&&Service> = empty.collect();
         empty.first().filter(|_| is_settled)?;
         let why = |service: &&&Service| {
-            let (name, pod_name) = (&service.name, &pod.pod.name);
+            let name = &service.name;
+            let pod_name = &pod.pod.name;
             match service
                 .selector
                 .iter()

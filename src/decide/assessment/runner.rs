@@ -237,7 +237,8 @@ mod tests {
     }
 
     fn failed(code: i32, reason: &str) -> Job {
-        let (lines, sidecars) = (vec![format!("failed: {reason}")], Vec::new());
+        let lines = vec![format!("failed: {reason}")];
+        let sidecars = Vec::new();
         let exit = Exit {
             code,
             at: at(110),
@@ -274,11 +275,10 @@ mod tests {
             None,
             Some(PodState::Pending(vec!["Unschedulable".to_owned()])),
         );
-        let (running, succeeded) = (
-            job(None, Some(PodState::Running)),
-            job(Some(JobEnd::Succeeded), None),
-        );
-        let (green, red) = ((ExitCode::Ok, 0), (ExitCode::PreflightFailed, 0));
+        let running = job(None, Some(PodState::Running));
+        let succeeded = job(Some(JobEnd::Succeeded), None);
+        let green = (ExitCode::Ok, 0);
+        let red = (ExitCode::PreflightFailed, 0);
         for (jobs, result, now, says) in [
             (vec![pending.clone()], green, 105, ""),
             (vec![pending.clone()], green, 200, "cannot start"),

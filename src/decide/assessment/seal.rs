@@ -263,10 +263,8 @@ impl Context<'_> {
 
     /// The stage of a migration in which every server is unsealed, and its next step.
     fn next_migration_step(self, assessment: &Assessment) -> Option<(String, NextStep)> {
-        let (set, leader) = (
-            self.observed.voters.known()?,
-            leadership::followed(self.observed)?,
-        );
+        let set = self.observed.voters.known()?;
+        let leader = leadership::followed(self.observed)?;
         let works = |pod: &PodName| {
             self.observed.pod(pod).is_some_and(|it| !it.terminating)
                 && self.observed.node(pod).is_some_and(NodeView::is_unsealed)
@@ -298,9 +296,8 @@ impl Context<'_> {
             .filter(|it| pending_change::describe(it, self.observed, self.evidence).is_some())
             .collect();
         let names = joined(&old);
-        let (mut standbys, delete) = (old.iter().filter(|it| **it != leader), |pod| {
-            self.kubectl("delete pod").arg(pod)
-        });
+        let mut standbys = old.iter().filter(|it| **it != leader);
+        let delete = |pod| self.kubectl("delete pod").arg(pod);
         // With `OrderedReady`, a pod returns only if all lower ones are Ready. Until the migration, the
         // new pods are not Ready, and after it, the old ones are not.
         if self.has_migrated() {

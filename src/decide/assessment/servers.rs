@@ -59,7 +59,8 @@ fn committed(observed: &Observation) -> Option<u64> {
 /// unsealed or has not joined, it has no leader, it does not replicate, or it did not serve a test
 /// read. The leader's log explains why another server does not replicate.
 pub(crate) fn shows_symptom(pod: &Pod, context: Context<'_>) -> bool {
-    let (name, Context { observed, evidence }) = (&pod.pod.name, context);
+    let name = &pod.pod.name;
+    let Context { observed, evidence } = context;
     let is_stuck = |pod: &PodName| context.not_replicating(pod).is_some();
     match observed.node(name).and_then(|node| node.health.known()) {
         _ if evidence.external_seal.is_some() && leadership::stalled(observed) == Some(pod) => true,
@@ -179,10 +180,8 @@ impl<'a> Context<'a> {
             .repair
             .as_ref()
             .filter(|it| !it.reinitializes())?;
-        let (marker, leader) = (
-            repair.marker.as_ref()?,
-            leadership::followed(self.observed)?,
-        );
+        let marker = repair.marker.as_ref()?;
+        let leader = leadership::followed(self.observed)?;
         let has_marker = |pod| self.evidence.markers.get(pod)?.known().copied();
         // Another server may lack the marker only because it is behind.
         let is_comparable = marker.pod.as_ref() == Some(name)
@@ -433,7 +432,8 @@ impl<'a> Context<'a> {
 
     fn sealed(self, name: &PodName, health: &Health) -> Problem {
         if let Some(keys) = health.keys {
-            let (given, needed) = (keys.given, keys.needed);
+            let given = keys.given;
+            let needed = keys.needed;
             let message = format!("{name} is sealed, and has {given} of {needed} unseal keys");
             let cluster = self.observed.cluster.known();
             let command = unseal::command(name, cluster.map(|it| it.reference.namespace.as_str()));
@@ -538,7 +538,8 @@ impl<'a> Context<'a> {
     /// A leader announces itself in the replicated data. A standby that has reached the leader's index
     /// without that announcement has skipped entries.
     fn missed_election(self, name: &PodName) -> Option<Problem> {
-        let (observed, later) = (self.observed, self.evidence.named_later.get(name)?);
+        let observed = self.observed;
+        let later = self.evidence.named_later.get(name)?;
         let pod = leadership::sole_claimant(observed)?;
         let leader = leadership::Leader {
             pod,

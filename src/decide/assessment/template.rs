@@ -18,10 +18,8 @@ use crate::{
 
 /// The problem of a template whose pods would not start.
 pub(super) fn problem(observed: &Observation, servers: &[Server]) -> Option<Problem> {
-    let (cluster, image) = (
-        observed.user_managed()?,
-        observed.voters.known()?.image.as_deref()?,
-    );
+    let cluster = observed.user_managed()?;
+    let image = observed.voters.known()?.image.as_deref()?;
     let version = image_version::by_server(image, observed)
         .cloned()
         .or_else(|| image_version::by_tag(image, observed))?;
@@ -55,10 +53,8 @@ pub(super) fn downgrade(observed: &Observation, evidence: &Evidence) -> Option<P
     observed
         .user_managed()
         .filter(|it| it.run == Fact::Known(None))?;
-    let (running, set) = (
-        data_version::downgraded_from(observed, evidence)?,
-        observed.voters.known()?,
-    );
+    let running = data_version::downgraded_from(observed, evidence)?;
+    let set = observed.voters.known()?;
     let effect = if set.partition() == Some(ALL_PODS) {
         "only baoctl's hold prevents a downgrade"
     } else {

@@ -678,10 +678,8 @@ fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
     case.world.claims(0, false);
     case.evidence.logs = [0, 1].map(|it| (pod(it), vec![line.to_owned()])).into();
     let ids = ["no-leader", "cannot-lead"];
-    let (set, delete) = (
-        "set image statefulset/prod openbao=",
-        "delete pod prod-0 prod-1 prod-2",
-    );
+    let set = "set image statefulset/prod openbao=";
+    let delete = "delete pod prod-0 prod-1 prod-2";
     case.expect(&ids, &[set, delete], &[]);
     case.world.voters_mut().image = Some(image("2.7.2"));
     case.expect(&ids, &[delete], &[set]);

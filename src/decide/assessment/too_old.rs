@@ -34,7 +34,8 @@ impl<'a> Context<'a> {
 
     /// What the logs of a cluster without a leader show about the newest version that has led.
     pub(crate) fn newer_leader(self) -> Option<NewerLeader> {
-        let (observed, cluster) = (self.observed, self.observed.cluster.known()?);
+        let observed = self.observed;
+        let cluster = self.observed.cluster.known()?;
         let rejected = observed
             .nodes
             .iter()
@@ -73,8 +74,10 @@ impl<'a> Context<'a> {
     /// The problem that `name` shares with every server that is as old, if there is no leader.
     pub(super) fn too_old(self, name: &PodName) -> Option<Problem> {
         let observed = self.observed;
-        let (logged, cluster) = (self.rejected_setup(name)?, observed.cluster.known()?);
-        let (set, version) = (observed.set_of(name)?, observed.node(name)?.version()?);
+        let logged = self.rejected_setup(name)?;
+        let cluster = observed.cluster.known()?;
+        let set = observed.set_of(name)?;
+        let version = observed.node(name)?.version()?;
         // A server logs the error only after it wins an election, so find the others by version.
         let is_old = |pod: &&Pod| {
             image_version::of_pod(pod, observed).is_some_and(|it| !is_one_way(version, &it))

@@ -19,7 +19,8 @@ use crate::{
 /// blue's template and pods have the old image again.
 pub(super) fn restored(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let blue = sides.rising.set.filter(|_| sides.back)?;
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     let is_wrong = |pod: &Pod| {
         gates::version_trouble(pod, run, observed).is_some()
             || pod_failure::new_template_may_fix(pod) && !run.target.is_image(pod.image.as_deref())

@@ -29,7 +29,8 @@ use crate::{
 /// servers are voters, one of them is the leader, the Service routes to their pods, and the
 /// outgoing side has no voters.
 pub(super) fn next(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
-    let (rising, falling) = (&sides.rising, &sides.falling);
+    let rising = &sides.rising;
+    let falling = &sides.falling;
     let leader = leadership::leader(world.observed);
     let falling_leads = leader
         .as_ref()

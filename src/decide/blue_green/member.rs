@@ -225,7 +225,8 @@ fn keeps_margin(
     let is_way_out = sides.back && present.is_some();
     (1..=changes).all(|count| match change {
         MemberChange::Promote => {
-            let (voters, alive) = (voters + count, alive + count);
+            let voters = voters + count;
+            let alive = alive + count;
             bears_a_loss(voters, alive) || is_way_out && failure_tolerance(voters, alive) >= present
         }
         MemberChange::Demote | MemberChange::Remove => {

@@ -64,7 +64,8 @@ fn present(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
 }
 
 fn seen(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
-    let (rising, falling) = (&sides.rising, &sides.falling);
+    let rising = &sides.rising;
+    let falling = &sides.falling;
     let all = |has: fn(Option<bool>) -> bool| rising.names.iter().all(|pod| has(sides.vote(pod)));
     let held = before_promotion::is_held(sides);
     if !held && all(|vote| vote == Some(true)) {

@@ -577,7 +577,8 @@ impl Halted<'_> {
         } else {
             self.kubectl("delete pod").arg(&pod.pod.name)
         };
-        let (from, to) = (&run.from, &run.target.version);
+        let from = &run.from;
+        let to = &run.target.version;
         let description = format!(
             "If the logs contain \"failed to load response wrapping policy\", a {to} server has \
              led and no {from} server can lead again. Upgrade one pod, and the next if no leader \
@@ -588,8 +589,10 @@ impl Halted<'_> {
 
     /// The steps that replace a crashing server which the rollback of an irreversible upgrade keeps.
     fn kept_by_rollback(&self) -> Option<[NextStep; 2]> {
-        let (run, name) = (self.run, self.halt.pod.as_ref()?);
-        let (pod, set) = (self.observed.pod(name)?, self.observed.set_of(name)?);
+        let run = self.run;
+        let name = self.halt.pod.as_ref()?;
+        let pod = self.observed.pod(name)?;
+        let set = self.observed.set_of(name)?;
         let is_kept = self.halt.reason == HaltReason::NoLeader
             && irreversible::is_being_undone(run)
             && pod_failure::has_exited(pod)

@@ -189,7 +189,8 @@ pub(crate) fn resume_condition(run: &RunRecord, observed: &Observation) -> Strin
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
     let can_lead = |version: &Version| irreversible::shut_by(version, run, observed).is_none();
-    let (newest, from) = (newest(run), &run.from);
+    let newest = newest(run);
+    let from = &run.from;
     if run.kind().target_source() == TargetSource::Spec {
         "Then run".to_owned()
     } else if asked.is_none_or(|asked| may_switch_to(run, &asked, observed) && can_lead(&asked)) {

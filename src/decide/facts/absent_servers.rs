@@ -78,7 +78,8 @@ pub(crate) fn scale_back(
     inventory: &Inventory,
     members: Option<&Membership>,
 ) -> Option<NextStep> {
-    let (cluster, set) = (observed.cluster.known()?, observed.voters.known()?);
+    let cluster = observed.cluster.known()?;
+    let set = observed.voters.known()?;
     let mut pods = voters(set, inventory, members);
     pods.extend(members.into_iter().flat_map(|it| listed(set, it)));
     let last = pods

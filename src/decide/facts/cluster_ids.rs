@@ -34,7 +34,8 @@ pub(crate) fn recorded(observed: &Observation) -> Option<&str> {
 /// none reports another.
 pub(crate) fn claimant_for_token(observed: &Observation) -> Option<&Pod> {
     let claimant = leadership::sole_claimant(observed)?;
-    let (groups, set) = (groups(observed), observed.voters.known()?);
+    let groups = groups(observed);
+    let set = observed.voters.known()?;
     let own = groups.get(of(observed.node(&claimant.pod.name)?)?)?;
     let same = set.pod_names().filter(|it| own.contains(&it)).count();
     (groups.len() == 1 && same >= quorum(set.replicas as usize)).then_some(claimant)

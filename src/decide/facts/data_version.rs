@@ -69,7 +69,8 @@ pub(crate) fn guess(
     observed: &Observation,
     evidence: &Evidence,
 ) -> Option<Version> {
-    let (set, pod) = (observed.voters.known()?, observed.pod(pods.first()?)?);
+    let set = observed.voters.known()?;
+    let pod = observed.pod(pods.first()?)?;
     let served = set.pods.iter().filter(|it| cure::has_served(it, observed));
     let mut versions: Vec<_> = served
         .filter_map(|it| image_version::of_pod(it, observed))

@@ -91,7 +91,8 @@ pub(crate) fn stale_address<'a>(pod: &PodName, observed: &'a Observation) -> Opt
 /// The pod's Raft address, if that address contains the pod's current IP and so becomes invalid
 /// when the IP changes. Without a token, only the leader's address is known.
 pub(crate) fn address_by_ip<'a>(pod: &Pod, observed: &'a Observation) -> Option<&'a str> {
-    let (name, ip) = (&pod.pod.name, pod.ip.as_ref()?);
+    let name = &pod.pod.name;
+    let ip = pod.ip.as_ref()?;
     let listed = observed.membership.known().and_then(|list| list.peer(name));
     let own = observed
         .node(name)

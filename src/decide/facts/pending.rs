@@ -248,7 +248,8 @@ pub(crate) fn next_restart(
     if !is_applied || set.withholds_template() {
         return None;
     }
-    let (from, to) = (&run.from, &run.target.version);
+    let from = &run.from;
+    let to = &run.target.version;
     let effect = if is_one_way(from, to) {
         format!(
             "starts {to} without these checks. If it becomes leader, only a snapshot can return \

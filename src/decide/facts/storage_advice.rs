@@ -61,10 +61,8 @@ pub(crate) fn unless_harmful(
 pub(crate) fn plain_restart(server: &Server, observed: &Observation) -> Option<Vec<NextStep>> {
     migrate(observed)?;
     Store::of(&server.next).filter(|it| it.kind != StoreKind::Raft)?;
-    let (cluster, set) = (
-        &observed.user_managed()?.reference,
-        observed.voters.known()?,
-    );
+    let cluster = &observed.user_managed()?.reference;
+    let set = observed.voters.known()?;
     let mut steps = Vec::from_iter(
         set.withholds_template()
             .then(|| switch_to_on_delete(cluster)),

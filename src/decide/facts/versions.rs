@@ -44,7 +44,8 @@ pub(crate) fn consent(
     limit: Option<OneWayLimit>,
     run: &RunRecord,
 ) -> Option<Waiver> {
-    let (from, to) = (&run.from, &run.target.version);
+    let from = &run.from;
+    let to = &run.target.version;
     let is_needed = is_one_way(from, to) || may_be_one_way(data, from, to);
     (limit?.covers(to) && is_needed).then_some(Waiver::AcceptOneWay)
 }
@@ -66,7 +67,8 @@ pub(crate) fn offered<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Vers
 /// The offered releases, the recommended one first. That is a reversible one with every known fix, if
 /// there is one. The newest release that skips no minor version comes next.
 pub(crate) fn menu<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Version> {
-    let (mut offered, (major, minor)) = (offered(data, from), from.line());
+    let mut offered = offered(data, from);
+    let (major, minor) = from.line();
     let mut near = offered
         .iter()
         .copied()

@@ -104,7 +104,8 @@ mod tests {
             ([0, 4, 60], false),
             ([0, 60, 120], false),
         ] {
-            let (mut commits, times) = (Commits::default(), times.map(Duration::from_secs));
+            let mut commits = Commits::default();
+            let times = times.map(Duration::from_secs);
             for (index, now) in (1..).zip(times) {
                 commits.look(Some(index), now);
             }

@@ -30,8 +30,10 @@ fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
 
 /// The message of the `Upgrading` condition, if the status does not show it.
 pub(crate) fn missing(world: &World<'_>) -> Option<String> {
-    let (status, run) = (&in_progress(world)?.status, world.run);
-    let (from, to) = (run.leaves(), &run.target.version);
+    let status = &in_progress(world)?.status;
+    let run = world.run;
+    let from = run.leaves();
+    let to = &run.target.version;
     let message = match &status.upgrade {
         Some(it) => format!(
             "Rolling upgrade from {} to {} (partition={})",
@@ -66,10 +68,8 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
 /// The write that a stopping run still owes for the pods that it has printed as `done`.
 pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     let cluster = in_progress(world).filter(|_| world.history.published.is_some())?;
-    let (stored, voters) = (
-        &cluster.status.upgrade.as_ref()?.completed_pods,
-        world.observed.voters.known()?,
-    );
+    let stored = &cluster.status.upgrade.as_ref()?.completed_pods;
+    let voters = world.observed.voters.known()?;
     let added = voters
         .pods
         .iter()

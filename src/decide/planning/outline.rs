@@ -199,7 +199,8 @@ impl Draft<'_> {
     }
 
     fn prepare(&mut self, held: Vec<(Pool, String)>) {
-        let (run, resource) = (self.run, self.resource.clone());
+        let run = self.run;
+        let resource = self.resource.clone();
         let lock = |outline: &mut Self| {
             if !is_locked(run, outline.observed) {
                 outline.write(

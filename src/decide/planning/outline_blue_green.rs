@@ -66,7 +66,8 @@ pub(crate) fn outline(
     } else {
         draft.forward();
     }
-    let (steps, point_of_no_return) = (draft.steps, draft.point_of_no_return);
+    let steps = draft.steps;
+    let point_of_no_return = draft.point_of_no_return;
     Plan {
         from: run.leaves().clone(),
         to: run.target.version.clone(),
@@ -120,7 +121,8 @@ impl<'a> Draft<'a> {
     }
 
     fn forward(&mut self) {
-        let (run, colours) = (self.run, self.colours);
+        let run = self.run;
+        let colours = self.colours;
         let resource = format!("openbaocluster/{}", self.cluster);
         let green = colours.green.statefulset(self.cluster);
         if !seen(self.observed, |cluster| is_declared(run, cluster)) {
@@ -155,7 +157,8 @@ impl<'a> Draft<'a> {
             ));
         }
         if let Some(hook) = self.hook.filter(|_| colours.hook_passed_at.is_none()) {
-            let (image, limit) = (&hook.image, hook.timeout.as_secs());
+            let image = &hook.image;
+            let limit = hook.timeout.as_secs();
             self.write(
                 &format!("run the pre-promotion hook {image} (timeout {limit} s)"),
                 format!("job/{}", HookJob::name_of(self.cluster)),
@@ -248,10 +251,8 @@ impl<'a> Draft<'a> {
     fn back(&mut self) {
         let colours = self.colours;
         let green = colours.green.statefulset(self.cluster);
-        let (blue, image) = (
-            colours.blue.statefulset(self.cluster),
-            &self.run.target.image,
-        );
+        let blue = colours.blue.statefulset(self.cluster);
+        let image = &self.run.target.image;
         let mut sets = self.observed.workloads();
         if sets.any(|set| set.name == blue && !self.run.target.is_image(set.image.as_deref())) {
             self.write(

@@ -15,7 +15,8 @@ use crate::{
 
 pub(crate) fn of_relabeling(cluster: &ClusterRef, relabeling: &Relabeling) -> Plan {
     let steps = vec![PlanStep::says(format!("update {}", relabeling.describe()))];
-    let (leader, why) = (relabeling.leader.clone(), "no server restarts");
+    let leader = relabeling.leader.clone();
+    let why = "no server restarts";
     Plan::without_leader_move(cluster, &relabeling.run, leader, why, steps)
 }
 
@@ -48,10 +49,8 @@ pub(crate) fn of_cure(
     steps.push(PlanStep::says(
         "check the cluster again, and apply any remaining change".to_owned(),
     ));
-    let (leader, why) = (
-        leadership::followed(observed),
-        "a server that does not serve comes first",
-    );
+    let leader = leadership::followed(observed);
+    let why = "a server that does not serve comes first";
     Plan {
         waivers: run.record.waivers.clone(),
         ..Plan::without_leader_move(cluster, &run.record, leader, why, steps)

@@ -21,7 +21,8 @@ use crate::{
 /// become leader.
 pub(super) fn removed_format(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::VersionRemovedAudit;
-    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let from = &preflight.run.from;
+    let to = &preflight.run.target.version;
     let removed = preflight
         .intent
         .versions

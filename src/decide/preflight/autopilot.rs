@@ -18,7 +18,8 @@ use crate::{
 
 pub(super) fn dead_servers(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::RaftDeadServers;
-    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let run = preflight.run;
+    let observed = &preflight.survey.observed;
     let Some(list) = observed
         .membership
         .known()

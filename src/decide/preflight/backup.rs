@@ -143,10 +143,8 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
                 .run
                 .pending_snapshot()
                 .map_or(file.as_path(), Path::new);
-            let (run, saved) = (
-                preflight.run,
-                format!("will be saved to {}", file.display()),
-            );
+            let run = preflight.run;
+            let saved = format!("will be saved to {}", file.display());
             match irreversible::shut_by(&run.from, run, &preflight.survey.observed) {
                 Some(newest) => Finding::warn(
                     ID,

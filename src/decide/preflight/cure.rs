@@ -16,7 +16,8 @@ use crate::{
 
 /// Whether the server that does not serve causes this finding, or the lack of a leader does.
 pub(super) fn excuses(preflight: &Preflight<'_>, finding: &Finding) -> bool {
-    let (id, is_unknown) = (finding.id, finding.verdict == Verdict::Unknown);
+    let id = finding.id;
+    let is_unknown = finding.verdict == Verdict::Unknown;
     let has_leader = leadership::leader(&preflight.survey.observed).is_ok();
     // These flags consent to stopping a server, and this one has already stopped.
     let only_needs_consent = (finding.missing_flags.iter()).any(MissingFlag::allows_restart);

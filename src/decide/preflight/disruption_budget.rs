@@ -41,7 +41,8 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn exhausted(preflight: &Preflight<'_>) -> Finding {
-    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let run = preflight.run;
+    let observed = &preflight.survey.observed;
     let message = match &observed.budget {
         Some(budget) if budget.never_allows => budget.to_string(),
         Some(budget) => format!("no pod can be evicted now: {budget}"),
@@ -69,7 +70,8 @@ fn exhausted(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> NextStep {
-    let (namespace, name) = (&preflight.intent.cluster.namespace, &budget.name);
+    let namespace = &preflight.intent.cluster.namespace;
+    let name = &budget.name;
     if !budget.never_allows {
         return NextStep::run(
             "To see which pods the budget selects",

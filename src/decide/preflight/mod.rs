@@ -215,7 +215,8 @@ fn without_login(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding> {
 /// The command that runs this upgrade with `image`. A hint must not only name a flag that `resume` or
 /// `preflight` lacks.
 fn with_image(preflight: &Preflight<'_>, image: &str) -> Command {
-    let (run, cluster) = (preflight.run, &preflight.intent.cluster);
+    let run = preflight.run;
+    let cluster = &preflight.intent.cluster;
     let opening = match run.kind() {
         kind if kind.changes_membership() => Opening::BlueGreen,
         kind if kind.is_on_chart() => Opening::SetImage,

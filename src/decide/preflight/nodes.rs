@@ -252,7 +252,8 @@ pub(super) fn tls(preflight: &Preflight<'_>) -> Finding {
             format!("the certificate's expiry time could not be read: {why}"),
         ),
         Fact::Known(expires) => {
-            let (run, now) = (preflight.run, preflight.survey.observed.at);
+            let run = preflight.run;
+            let now = preflight.survey.observed.at;
             let mut all = preflight.survey.evidence.certificates.values();
             let lasts =
                 all.len() > 0 && all.all(|it| !it.served.is_near_end(now) || it.is_renewed(now));

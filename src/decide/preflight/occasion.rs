@@ -77,7 +77,8 @@ impl Preflight<'_> {
 /// Whether manifests revert a change, or can be what a pod needs to become Ready. Their commit can also
 /// correct something that they do not show, such as a Secret.
 fn may_be_correction(preflight: &Preflight<'_>, subject: &Subject) -> bool {
-    let (run, mut sets) = (preflight.run, preflight.survey.observed.workloads());
+    let run = preflight.run;
+    let mut sets = preflight.survey.observed.workloads();
     matches!(subject, Subject::Manifests(set) if set.is_revert)
         || run.from == run.target.version
             && sets.any(|it| it.pods.iter().filter(|it| it.ready).count() < it.replicas as usize)

@@ -22,7 +22,8 @@ use crate::{
 const ID: CheckId = CheckId::ConfigPlugins;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let run = preflight.run;
+    let observed = &preflight.survey.observed;
     let to = &run.target.version;
     if preflight
         .survey
@@ -53,11 +54,9 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
 }
 
 fn warning(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
-    let (run, observed, next) = (
-        preflight.run,
-        &preflight.survey.observed,
-        &server.next.plugin_settings,
-    );
+    let run = preflight.run;
+    let observed = &preflight.survey.observed;
+    let next = &server.next.plugin_settings;
     if let Some(gap) = &server.next.gap {
         let usual = Finding::warn(ID, format!("cannot verify the plugin settings: {gap}"));
         return Some(for_gap(preflight, gap, usual));

@@ -22,7 +22,8 @@ use crate::{
 const ID: CheckId = CheckId::VersionRemovedPlugins;
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let from = &preflight.run.from;
+    let to = &preflight.run.target.version;
     let dropped = dropped(preflight);
     let mut removed = preflight.intent.versions.removed_plugins(from, to);
     let subject = if dropped.is_empty() {
@@ -192,7 +193,9 @@ fn on_dropped(
     backends: &Backends,
     dropped: &BTreeSet<(&Plugin, &str)>,
 ) -> Option<Finding> {
-    let (mut mounts, mut steps, mut later) = (Vec::new(), Vec::new(), Vec::new());
+    let mut mounts = Vec::new();
+    let mut steps = Vec::new();
+    let mut later = Vec::new();
     let next = plugin_stanzas::next_settings(preflight).stanzas;
     for mount in &backends.mounted {
         let used = mount.version.as_deref().or(mount.external.then_some(""));
@@ -240,7 +243,8 @@ fn on_dropped(
 
 /// The finding for the mounts that use a built-in plugin that the target lacks.
 fn on_built_in(preflight: &Preflight<'_>, backends: &Backends) -> Option<Finding> {
-    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let from = &preflight.run.from;
+    let to = &preflight.run.target.version;
     let removed = preflight.intent.versions.removed_backends(from, to);
     let is_lost = |mount: &&Backend| {
         // A mount without a version loads the catalog entry without a version.

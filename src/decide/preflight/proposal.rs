@@ -197,9 +197,11 @@ fn answer(
     to_cure: &[PodName],
     findings: &[Finding],
 ) -> Finding {
-    let (run, servers) = (preflight.run, servers(preflight));
+    let run = preflight.run;
+    let servers = servers(preflight);
     let is_irreversible = is_one_way(&run.from, &run.target.version);
-    let (restarts, settings) = (pending.restarts(), pending.settings());
+    let restarts = pending.restarts();
+    let settings = pending.settings();
     let warning = |id| {
         findings
             .iter()

@@ -133,7 +133,8 @@ fn short_lived(
     workload: &Workload,
 ) -> Option<Finding> {
     const ID: CheckId = CheckId::RaftAddresses;
-    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let run = preflight.run;
+    let observed = &preflight.survey.observed;
     if workload.replicas < 2 || !run.kind().replaces_pods() {
         return None;
     }

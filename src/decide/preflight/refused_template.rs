@@ -26,7 +26,8 @@ const INTERMEDIATE: Version = Version::new(2, 6, 3);
 
 pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reason) -> Finding {
     let run = preflight.run;
-    let (from, to) = (&run.from, &run.target.version);
+    let from = &run.from;
+    let to = &run.target.version;
     let message = format!(
         "the operator must render the pod template because it {reason}, but this operator release \
          renders nothing for an upgrade from {from} to {to}"

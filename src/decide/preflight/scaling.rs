@@ -56,7 +56,8 @@ impl<'a> Scaling<'a> {
         else {
             return None;
         };
-        let (run, observed) = (preflight.run, &preflight.survey.observed);
+        let run = preflight.run;
+        let observed = &preflight.survey.observed;
         Some(Self {
             observed,
             set: observed.voters.known()?,
@@ -132,7 +133,8 @@ impl<'a> Scaling<'a> {
 
     /// The pods that only one of the two sizes has.
     fn pods(&self) -> impl Iterator<Item = PodName> {
-        let (now, next) = (self.set.replicas, self.replicas);
+        let now = self.set.replicas;
+        let next = self.replicas;
         // No cluster has that many servers, and the number comes from a file.
         (now.min(next)..now.max(next))
             .take(100)
@@ -164,7 +166,8 @@ impl<'a> Scaling<'a> {
     }
 
     fn up(&self, what: &str) -> Steps {
-        let (cluster, next) = (&self.release.cluster.reference, &self.release.server.next);
+        let cluster = &self.release.cluster.reference;
+        let next = &self.release.server.next;
         let template = storage_advice::data_mount(next)
             .and_then(|it| it.1.strip_suffix(self.release.server.pod.as_str()));
         let has_data = |pod: &PodName| {

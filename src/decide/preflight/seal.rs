@@ -127,10 +127,8 @@ fn of_stanzas(preflight: &Preflight<'_>) -> Finding {
 /// The present and the next type of the seal, if the run changes it. A server that has failed on
 /// another seal does not count if it returns to the leader's.
 pub(super) fn type_change<'a>(preflight: &Preflight<'a>) -> Option<(&'a str, &'a str)> {
-    let (observed, servers) = (
-        &preflight.survey.observed,
-        preflight.survey.evidence.configuration.known()?,
-    );
+    let observed = &preflight.survey.observed;
+    let servers = preflight.survey.evidence.configuration.known()?;
     let leader = leadership::followed(observed)
         .and_then(|pod| servers.iter().find(|it| it.pod == pod)?.reported_seal());
     let returns = |it: &Server| {

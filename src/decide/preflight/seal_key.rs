@@ -34,7 +34,8 @@ fn keys(config: &ServerConfig) -> Vec<(&str, Option<&SealSetting>)> {
 }
 
 fn static_keys(running: &ServerConfig, next: &ServerConfig) -> Option<Finding> {
-    let (before, after) = (keys(running), keys(next));
+    let before = keys(running);
+    let after = keys(next);
     let ids = |keys: &[(&str, _)]| keys.iter().map(|it| it.0).collect::<Vec<_>>().join(", ");
     if after.is_empty() {
         let message = "baoctl cannot see the key IDs of the static seal in the new pods";

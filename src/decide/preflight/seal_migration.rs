@@ -83,20 +83,16 @@ fn obstacle(findings: &[Finding], (run, survey): (&RunRecord, &Survey)) -> Optio
 
 fn steps(survey: &Survey, is_proposal: bool) -> Option<Vec<NextStep>> {
     let observed = &survey.observed;
-    let (cluster, server, leader) = (
-        observed.user_managed()?,
-        survey.evidence.configuration.known()?.first()?,
-        leadership::followed(observed)?,
-    );
-    let (name, standby) = (
-        &cluster.reference,
-        observed
-            .voters
-            .known()?
-            .pod_names()
-            .filter(|it| *it != leader)
-            .last(),
-    );
+    let cluster = observed.user_managed()?;
+    let server = survey.evidence.configuration.known()?.first()?;
+    let leader = leadership::followed(observed)?;
+    let name = &cluster.reference;
+    let standby = observed
+        .voters
+        .known()?
+        .pod_names()
+        .filter(|it| *it != leader)
+        .last();
     let restart = match standby {
         Some(_) => "Have the key holders ready, and restart the first standby",
         None => {

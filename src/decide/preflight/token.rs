@@ -204,7 +204,8 @@ pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
             if login.ttl_s == 0 {
                 return Finding::pass(ID, "the token does not expire");
             }
-            let (run, left) = (preflight.run, login.ttl_s);
+            let run = preflight.run;
+            let left = login.ttl_s;
             let pods = preflight
                 .survey
                 .observed

@@ -29,7 +29,8 @@ pub(crate) fn assignment(
 ) -> Result<Assignment, &'static str> {
     let run = preflight.run;
     let devices = audit::compare(preflight).unwrap_or_default();
-    let (observed, versions) = (&preflight.survey.observed, &preflight.intent.versions);
+    let observed = &preflight.survey.observed;
+    let versions = &preflight.intent.versions;
     let may_recover = doubt::may_recover(preflight);
     let retries_seal = preflight.intent.is_unattended
         && !cure::lacking_secret(observed, preflight.survey.servers()).is_empty();
@@ -78,7 +79,8 @@ pub(crate) fn assignment(
 
 /// What the trial must show before the run stops a server. A run that lacks consent stops no server.
 pub(crate) fn proof(preflight: &Preflight<'_>, findings: &[Finding]) -> Proof {
-    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let run = preflight.run;
+    let observed = &preflight.survey.observed;
     let lacks_consent = findings
         .iter()
         .any(|it| it.verdict.stops() && needs_consent(it));

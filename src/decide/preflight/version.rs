@@ -102,7 +102,8 @@ fn is_guess(preflight: &Preflight<'_>) -> bool {
 
 /// Without the data's version, baoctl prints no command that takes the irreversible step.
 fn on_a_guess(preflight: &Preflight<'_>, finding: Finding) -> Finding {
-    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let from = &preflight.run.from;
+    let to = &preflight.run.target.version;
     if finding.missing_flags.is_empty() || !is_guess(preflight) {
         return finding;
     }
@@ -120,7 +121,8 @@ fn on_a_guess(preflight: &Preflight<'_>, finding: Finding) -> Finding {
 fn downgrade(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::VersionNoDowngrade;
     let run = preflight.run;
-    let (from, to) = (&run.from, &run.target.version);
+    let from = &run.from;
+    let to = &run.target.version;
     if is_guess(preflight) {
         let message = format!(
             "the template has {to}, but the data may belong to {from}, and no server shows its \
@@ -168,7 +170,8 @@ pub(super) fn image_tag(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::VersionImageTag;
     let data = &preflight.intent.versions;
     let run = preflight.run;
-    let (to, image) = (&run.target.version, &run.target.image);
+    let to = &run.target.version;
+    let image = &run.target.image;
     let discontinued = |image: &str| {
         let row = data.discontinued(image, &run.from, to)?;
         let message = format!(
@@ -229,7 +232,8 @@ pub(super) fn added_irreversible_step(
 ) -> Option<Finding> {
     const ID: CheckId = CheckId::VersionOneWayPair;
     let run = preflight.run;
-    let (from, to) = (&run.from, &run.target.version);
+    let from = &run.from;
+    let to = &run.target.version;
     let is_added = |older: &Version, newer: &Version| {
         data.is_irreversible(older, newer) && !is_one_way(older, newer)
     };
@@ -288,8 +292,10 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
 
 fn one_way(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::VersionOneWayPair;
-    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
-    let (data, limit) = (&preflight.intent.versions, preflight.intent.one_way_limit);
+    let from = &preflight.run.from;
+    let to = &preflight.run.target.version;
+    let data = &preflight.intent.versions;
+    let limit = preflight.intent.one_way_limit;
     if let Some(finding) = added_irreversible_step(preflight, data) {
         return finding;
     }
@@ -360,7 +366,8 @@ fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
 }
 
 fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
-    let (run, cluster) = (preflight.run, preflight.survey.observed.cluster.known());
+    let run = preflight.run;
+    let cluster = preflight.survey.observed.cluster.known();
     cluster.is_some_and(|it| rendering::is_refused(run, it))
 }
 

@@ -28,7 +28,8 @@ pub(super) fn adapt(preflight: &Preflight<'_>, findings: &mut [Finding]) {
     let Some(storage) = storage(preflight) else {
         return;
     };
-    let (from, to) = (&preflight.run.from, &preflight.run.target.version);
+    let from = &preflight.run.from;
+    let to = &preflight.run.target.version;
     for finding in &mut *findings {
         let id = finding.id;
         *finding = match id {
@@ -102,9 +103,12 @@ pub(super) fn adapt(preflight: &Preflight<'_>, findings: &mut [Finding]) {
 
 /// `baoctl migrate`, if the only server gets Raft beside its data, and Kubernetes does not restart it.
 fn migration(preflight: &Preflight<'_>) -> Option<Command> {
-    let (observed, server) = (&preflight.survey.observed, servers(preflight).first()?);
-    let (running, next) = (server.running.as_ref()?, &server.next);
-    let (old, new) = (Store::of(running)?, Store::of(next)?);
+    let observed = &preflight.survey.observed;
+    let server = servers(preflight).first()?;
+    let running = server.running.as_ref()?;
+    let next = &server.next;
+    let old = Store::of(running)?;
+    let new = Store::of(next)?;
     let is_held = observed.voters.known()?.partition().is_none_or(|it| it > 0);
     let is_beside = storage_advice::data_mount(running)?.1 == storage_advice::data_mount(next)?.1
         && !new.contains(&old.path);

@@ -349,10 +349,8 @@ pub(super) fn keeps_image(
         [next, reference.image.as_ref()].map(|it| it.map_or("no image", String::as_str));
     let name = &reference.pod.name;
     let set_tag = || {
-        let (cluster, server) = (
-            view.observed.user_managed()?,
-            view.servers.known()?.first()?,
-        );
+        let cluster = view.observed.user_managed()?;
+        let server = view.servers.known()?.first()?;
         let tag = image::tag(now).filter(|_| image::repository(now) == image::repository(next))?;
         Some(Release { cluster, server }.set_tag("To keep that version", tag))
     };

@@ -105,10 +105,8 @@ pub(super) fn check_liveness(request: &Request, view: &View) -> Result<Option<St
     let (Some(limit), Some(snapshot)) = (limit, &request.snapshot) else {
         return Ok(None);
     };
-    let (limit, needed) = (
-        limit.as_secs(),
-        apply_time(snapshot.contents.bytes).as_secs(),
-    );
+    let limit = limit.as_secs();
+    let needed = apply_time(snapshot.contents.bytes).as_secs();
     if needed <= limit {
         return Ok(None);
     }

@@ -316,7 +316,8 @@ pub(super) fn by_giving_up(survivor: &PodName, view: &View) -> Vec<Loss> {
 fn compare(pod: &PodName, survivor: &PodName, view: &View) -> Option<Loss> {
     // Applied entries are committed, so they count first. A longer log alone can hold either
     // acknowledged writes or the uncommitted entries of a former leader.
-    let (applied, log_end) = (view.index(survivor), view.last_index(survivor));
+    let applied = view.index(survivor);
+    let log_end = view.last_index(survivor);
     let longer = view.last_index(pod).filter(|it| Some(*it) > log_end);
     let ahead = match view.index(pod) {
         other if other > applied => other,

@@ -101,7 +101,8 @@ pub(super) fn resumed(stored: &Repair, view: &View) -> Repair {
         position(Stage::Lock),
         &stored.volumes[..],
     ) {
-        let (pod, stage) = (volume.pod.clone(), Stage::Lock);
+        let pod = volume.pod.clone();
+        let stage = Stage::Lock;
         repair
             .steps
             .insert(repair.done.max(copy + 1), Step::Migrate { pod, stage });
@@ -271,7 +272,9 @@ pub(crate) fn after_migration(
     view: &View,
 ) -> (String, Vec<NextStep>) {
     const RETURN: &str = "Only to return to the old storage";
-    let (name, source, volume) = (&cluster.reference, &migration.source, &repair.volumes[0]);
+    let name = &cluster.reference;
+    let source = &migration.source;
+    let volume = &repair.volumes[0];
     let pod = &volume.pod;
     let status = NextStep::run(
         "To see the state of the server",

@@ -14,7 +14,8 @@ pub(crate) fn check_supply(
     supply: &Supply,
     inventory: &Inventory,
 ) -> Result<Vec<String>, Refusal> {
-    let (mut warnings, mut free) = (Vec::new(), supply.volumes.known().cloned());
+    let mut warnings = Vec::new();
+    let mut free = supply.volumes.known().cloned();
     for (pod, (template, wanted)) in pods
         .iter()
         .flat_map(|pod| supply.templates.iter().map(move |it| (pod, it)))

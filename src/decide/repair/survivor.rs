@@ -120,10 +120,8 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
     // Prefer the highest index. On a tie, prefer the oldest version that can still lead, which
     // keeps a rollback possible.
     let rank = |pod: &&PodName| {
-        let (observed, version) = (
-            &view.observed,
-            view.health(pod).and_then(|it| it.version.as_ref()),
-        );
+        let observed = &view.observed;
+        let version = view.health(pod).and_then(|it| it.version.as_ref());
         let newer = observed
             .recorded_run()
             .zip(version)
@@ -260,7 +258,8 @@ fn no_survivor(view: &View, cluster: &ClusterRef) -> Refusal {
 /// Points to the data that a cancelled repair may have left on the volumes. It can be newer than any
 /// snapshot.
 fn set_aside(view: &View, cluster: &ClusterRef) -> Vec<NextStep> {
-    let (mut steps, mut emptied) = (Vec::new(), Vec::new());
+    let mut steps = Vec::new();
+    let mut emptied = Vec::new();
     for pod in view.observed.possible_voters() {
         let is_temporary = view.has_temporary_shares(&pod);
         if is_temporary && view.is_sealed(&pod) {

@@ -575,7 +575,8 @@ fn only_the_same_goal_continues_a_recorded_repair() {
     let mut case = reinitialize();
     let stored = case.at(|it| matches!(it, Step::Bootstrap { .. }));
     for (sha256, continues) in [("a", true), ("b", false)] {
-        let (method, seal) = (Method::Reinitialize, SealKey::Different);
+        let method = Method::Reinitialize;
+        let seal = SealKey::Different;
         case.request.goal = Goal::Restore {
             sha256: sha256.to_owned(),
             method,

@@ -52,7 +52,8 @@ pub(crate) fn obstacle(
     facts: Facts<'_>,
     newer_leader: Option<&NewerLeader>,
 ) -> Option<Obstacle> {
-    let (beginning, policy) = (&facts.beginning, &Policy::default());
+    let beginning = &facts.beginning;
+    let policy = &Policy::default();
     let aim = Aim {
         goal,
         driver_change,

@@ -94,10 +94,8 @@ fn new_record(
     evidence: &Evidence,
     beginning: &Beginning<'_>,
 ) -> Result<RunRecord, Refusal> {
-    let (set, observed) = (
-        template::observed_statefulset(beginning)?,
-        beginning.observed,
-    );
+    let set = template::observed_statefulset(beginning)?;
+    let observed = beginning.observed;
     let to = template::template_version((asked, earlier), set, beginning)?;
     // The upgrade reads the volume next, and then chooses again.
     let is_open =
@@ -145,7 +143,8 @@ fn refuse_newer_candidate(
     pods: &[PodName],
     beginning: &Beginning<'_>,
 ) -> Result<(), Refusal> {
-    let (observed, to) = (beginning.observed, &run.target.version);
+    let observed = beginning.observed;
+    let to = &run.target.version;
     let mut others = observed.nodes.iter().filter(|it| !pods.contains(it.0));
     let newer = others.find_map(|(pod, node)| {
         let version = node.version().filter(|it| is_one_way(to, it))?;

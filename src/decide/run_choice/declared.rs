@@ -60,10 +60,8 @@ pub(crate) fn downtime_flag(cluster: &Cluster) -> Option<&'static str> {
 /// The image of `spec.version`, if `spec.image` was left at an older version. It is a placeholder if it
 /// cannot be derived.
 pub(crate) fn corrected_image(cluster: &Cluster, observed: &Observation) -> Option<String> {
-    let (image, to) = (
-        cluster.spec.image.as_deref()?,
-        cluster.spec.version.parse().ok()?,
-    );
+    let image = cluster.spec.image.as_deref()?;
+    let to = cluster.spec.version.parse().ok()?;
     let tag = image_version::contradiction(image, &to, observed).filter(|it| *it < to)?;
     Some(swap_tag(image, &tag, &to).unwrap_or_else(|| "IMAGE".to_owned()))
 }

@@ -64,7 +64,8 @@ fn if_performable(
     work: Result<Work, Refusal>,
     beginning: &Beginning<'_>,
 ) -> Result<Work, Refused> {
-    let (cluster, storage) = (beginning.cluster, require_raft(beginning));
+    let cluster = beginning.cluster;
+    let storage = require_raft(beginning);
     let applies_without_raft = match (aim.goal, &work) {
         (Goal::To { .. }, work) => work.is_ok(),
         (Goal::Restart, work) => matches!(work, Ok(Work::Run(_))),

@@ -48,7 +48,8 @@ pub(super) fn select(
     facts: Facts<'_>,
     choose: impl Fn(&Goal) -> Result<RunChoice, Refusal>,
 ) -> Result<Work, Refusal> {
-    let (beginning, pending) = (&facts.beginning, &facts.evidence.pending);
+    let beginning = &facts.beginning;
+    let pending = &facts.evidence.pending;
 
     let Some(set) = beginning.observed.voters.known() else {
         return choose(goal).map(Work::from);

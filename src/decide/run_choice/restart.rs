@@ -91,7 +91,8 @@ fn all_pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
 /// Describes the upgrade or rollout that is in progress or unfinished, if there is one.
 fn describe_unfinished_rollout(cluster: &Cluster, observed: &Observation) -> Option<String> {
     if let Some(upgrade) = &cluster.status.upgrade {
-        let (from, to) = (&upgrade.from_version, &upgrade.target_version);
+        let from = &upgrade.from_version;
+        let to = &upgrade.target_version;
         return Some(format!(
             "the operator's upgrade from {from} to {to} is unfinished"
         ));

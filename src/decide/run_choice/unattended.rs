@@ -104,7 +104,8 @@ pub(super) fn replace_again(run: &mut RunRecord, uids: Vec<String>, observed: &O
 /// The work of a person, which only that person continues.
 pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refusal> {
     let beginning = facts.beginning;
-    let (cluster, set) = (beginning.cluster, beginning.observed.voters.known());
+    let cluster = beginning.cluster;
+    let set = beginning.observed.voters.known();
     let leave = |why: String| {
         Refusal::new(format!(
             "{why}, so baoctl has left {} alone",

@@ -47,7 +47,8 @@ pub(crate) fn already_applied(
     world: &World<'_>,
     checked: &CheckedInput,
 ) -> Option<Halt> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     let set = observed.voters.known()?;
     let is_applied = matches!(decision, Decision::Act(_))
         && checked.had_old_pod

@@ -44,10 +44,8 @@ pub(crate) fn explain(mut halt: Halt, world: &World<'_>) -> Halt {
 fn outvoted(members: &Membership, observed: &Observation) -> Option<String> {
     let strangers = quorum::strangers(members, observed);
     let voters = members.voters().count();
-    let (alive, needed) = (
-        quorum::alive(members, observed).count(),
-        raft::quorum(voters),
-    );
+    let alive = quorum::alive(members, observed).count();
+    let needed = raft::quorum(voters);
     (!strangers.is_empty() && alive < needed).then(|| {
         format!(
             "{} of {voters} voters respond, but a quorum requires {needed}; the last known Raft \

@@ -45,7 +45,8 @@ pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<Trac
                 .any(|key| service.selector.contains_key(*key))
     });
     let track = |service: &Service| {
-        let (mut matched, mut present) = (Vec::new(), Vec::new());
+        let mut matched = Vec::new();
+        let mut present = Vec::new();
         // Ignore the revision labels, because a blue/green run changes them in the selector at the
         // cutover.
         let selector = service.selector.iter().filter(|(key, _)| {

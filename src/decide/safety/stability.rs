@@ -24,7 +24,8 @@ const PROVEN: Duration = Duration::from_secs(100);
 
 /// The new pods whose servers have started. A rollback or an outage must not wait for them.
 pub(crate) fn to_watch<'a>(world: &World<'a>) -> Vec<(&'a Workload, &'a Pod)> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     if run.abandoned.is_some()
         || replacement::is_waived(run)
         || leadership::leader(observed).is_err()
@@ -173,7 +174,8 @@ mod tests {
 
     #[test]
     fn an_exit_after_the_pod_has_worked_halts_the_run() {
-        let (mut seen, pod) = (FirstSeen::new(&[], at(0).0), PodName::of("prod", 2));
+        let mut seen = FirstSeen::new(&[], at(0).0);
+        let pod = PodName::of("prod", 2);
         for (exit, halts) in [
             (exit(true, 0, 60), true),
             (exit(true, 255, 60), false),
@@ -206,10 +208,8 @@ mod tests {
             running_since: seconds.map(|it| at(it).1),
             ..exit(false, 1, 0)
         };
-        let (mut seen, pod) = (
-            FirstSeen::new(&[started(None)], at(5).0),
-            PodName::of("prod", 0),
-        );
+        let mut seen = FirstSeen::new(&[started(None)], at(5).0);
+        let pod = PodName::of("prod", 0);
         for (now, is_proven) in [(41, false), (45, false), (51, true)] {
             assert_eq!(
                 seen.objection(&pod, &started(Some(40)), at(now)).is_none(),

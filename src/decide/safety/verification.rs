@@ -94,7 +94,8 @@ pub(super) fn concludes(decision: &Decision, world: &World<'_>) -> bool {
 }
 
 fn step(decision: &Decision, world: &World<'_>) -> Option<Step> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     let action = match decision {
         Decision::Act(action) => action,
         Decision::Reached(Until::Ready) => return Some(Step::Advances),
@@ -137,7 +138,8 @@ fn is_whole(workload: &Workload) -> bool {
 
 /// The Ready pods that run the target, in the order of a rolling upgrade.
 pub(super) fn upgraded_pods<'a>(world: &World<'a>) -> impl Iterator<Item = &'a Pod> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     let sets = [
         observed.workload(Pool::ReadReplicas),
         observed.workload(Pool::Voters),

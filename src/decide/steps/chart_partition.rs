@@ -84,7 +84,8 @@ pub(super) fn release(set: &Workload, pod: &Pod, eviction: Decision) -> Decision
             by: ReleaseBy::Partition(pod.ordinal),
         }),
         Some(higher) => {
-            let (pod, higher) = (&pod.pod.name, &higher.pod.name);
+            let pod = &pod.pod.name;
+            let higher = &higher.pod.name;
             let message = format!(
                 "{pod} must be replaced first, but the partition cannot release it without \
                  {higher}"

@@ -24,13 +24,16 @@ use crate::{
 
 /// `pods` are in the order in which Kubernetes recreates them. Returns `None` once all have passed.
 pub(crate) fn next(world: &World<'_>, set: &Workload, pods: &[PodName]) -> Option<Decision> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     if !set.is_observed() {
         return Some(Decision::wait(Blocker::NotObserved { pool: Pool::Voters }));
     }
     // The next pod waits only for the start of the last one, because an election or the key holders can
     // need both.
-    let (mut blockers, mut is_starting, mut sealed) = (Vec::new(), false, None);
+    let mut blockers = Vec::new();
+    let mut is_starting = false;
+    let mut sealed = None;
     for name in pods {
         let Some(pod) = observed.pod(name) else {
             is_starting |= set.held_up_by(name).is_none();

@@ -30,7 +30,8 @@ const IN_VAIN: Duration = Duration::from_secs(30);
 
 /// The pods whose log may explain why the run is waiting.
 pub(crate) fn suspects<'w>(world: &World<'w>) -> impl Iterator<Item = &'w Pod> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     let is_leaderless = world.history.stranded.leaderless_since.is_some();
     observed.workloads().flat_map(move |set| {
         set.pods.iter().filter(move |pod| {
@@ -55,7 +56,8 @@ pub(super) fn next(
     kind: Pool,
     old: &[&Pod],
 ) -> Option<Decision> {
-    let (run, outage) = (world.run, &world.history.stranded);
+    let run = world.run;
+    let outage = &world.history.stranded;
     let failing = |pod: &Pod| outage.failing.get(&pod.pod.uid).copied();
     let is_settled = |pod: &Pod| {
         let is_unsealed = world
@@ -201,7 +203,8 @@ mod tests {
         for (leads_for, is_repeated) in [(1, true), (30, false)] {
             let mut example = leaderless();
             example.pass(ELECTION);
-            let (restart, now) = (decided(&example, &[0, 2]), example.world().now);
+            let restart = decided(&example, &[0, 2]);
+            let now = example.world().now;
             let pod = example.voters().pods[2].pod.clone();
             example.history.stranded.decided(&pod, now);
             example.lead(1);

@@ -198,7 +198,8 @@ fn no_quorum(world: &World<'_>, leader: &Pod) -> Option<String> {
     let ready: BTreeSet<&str> = (pods.filter(can_take_over))
         .map(|pod| pod.pod.uid.as_str())
         .collect();
-    let (ready, needed) = (ready.len(), raft::quorum(members.voters().count()));
+    let ready = ready.len();
+    let needed = raft::quorum(members.voters().count());
     (ready < needed).then(|| {
         format!(
             "a quorum requires {needed} other voters that respond and have caught up (found \

@@ -98,7 +98,8 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
     let Decision::Act(Action::Release { pod, .. }) = decision else {
         return None;
     };
-    let (from, to) = (&world.run.from, &world.run.target.version);
+    let from = &world.run.from;
+    let to = &world.run.target.version;
     (next(world).as_ref() == Some(decision)).then(|| {
         if irreversible::pod_to_end_outage(world.run, world.observed).is_none() {
             return format!(
@@ -116,7 +117,8 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
 /// The pod to upgrade, with its StatefulSet, if the logs turn out to show that a newer version has
 /// led.
 fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
-    let (run, history) = (world.run, world.history);
+    let run = world.run;
+    let history = world.history;
     let since = history.stranded.leaderless_since?;
     let may_pass = run.waivers.contains(&Waiver::AcceptOneWay)
         && !run.until_no_return
@@ -151,7 +153,8 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
 /// Waiting longer for a new server to win may not help: the new servers may all be non-voters,
 /// which cannot be checked without a leader.
 fn blocking_election<'w>(world: &World<'w>) -> Option<&'w Pod> {
-    let (run, observed) = (world.run, world.observed);
+    let run = world.run;
+    let observed = world.observed;
     let voters = observed.voters.known()?;
     let since = world.history.stranded.unsealed_since?;
     let is_old = |pod: &&Pod| {

@@ -119,7 +119,9 @@ fn without_time(line: &str) -> String {
 /// The error of a mount does not name its namespace. The server then reports that mount as mounted,
 /// with its namespace.
 pub(crate) fn mounts(log: &[String]) -> (usize, Vec<DeadMount>) {
-    let (mut loaded, mut dead, mut failed) = (0, Vec::new(), None);
+    let mut loaded = 0;
+    let mut dead = Vec::new();
+    let mut failed = None;
     for (at, line) in log.iter().enumerate() {
         if let Some(path) = mounts::failed_mount(line) {
             let message = server_log::message(&log[at..]).join(" ");

@@ -141,7 +141,8 @@ fn a_trial_that_falls_short_of_its_proof_is_a_doubt() {
 fn a_trial_does_not_prolong_an_outage() {
     let mut example = Example::of("2.6.2", 1);
     example.down(0);
-    let (run, versions) = (&example.run, VersionData::default());
+    let run = &example.run;
+    let versions = VersionData::default();
     assert!(reason(TrialMode::IfNeeded, run, &example.observed, &versions, None).is_err());
 }
 
@@ -355,8 +356,10 @@ fn a_connection_of_the_trial_proves_nothing_about_restricted_servers() {
 
 #[test]
 fn a_pull_is_retried_and_a_full_node_is_only_a_limit() {
-    let (mut design, mut pod) = (Design::default(), example_parts::pod(0, "2.7.3"));
-    let (soon, late) = (Duration::from_secs(1), Duration::from_secs(20));
+    let mut design = Design::default();
+    let mut pod = example_parts::pod(0, "2.7.3");
+    let soon = Duration::from_secs(1);
+    let late = Duration::from_secs(20);
     (pod.ready, pod.container_ready) = (false, false);
     pod.container = ContainerState::Waiting {
         reason: "ErrImagePull".to_owned(),
@@ -413,7 +416,8 @@ fn an_exit_without_a_known_cause_quotes_the_servers_last_errors() {
 
 #[test]
 fn a_trial_passes_only_for_what_it_has_tried() {
-    let (mut design, mut assignment) = (Design::default(), Assignment::new(Reason::FewVoters));
+    let mut design = Design::default();
+    let mut assignment = Assignment::new(Reason::FewVoters);
     let loaded = passed(Data::Loaded(Mounts::default()));
     let not_loaded = passed(Data::NotLoaded("no token".to_owned()));
     let not_run = Outcome::NotRun("quota".to_owned());

@@ -53,7 +53,8 @@ pub(crate) fn advice(
     let Some((budget, voters)) = observed.budget.as_ref().zip(observed.voters.known()) else {
         return Vec::new();
     };
-    let (namespace, name) = (&cluster.namespace, &budget.name);
+    let namespace = &cluster.namespace;
+    let name = &budget.name;
     let broken: Vec<&str> = (voters.pods.iter())
         .filter(|pod| pod_failure::new_template_may_fix(pod))
         .filter(|pod| !gates::is_new(pod, voters, run))

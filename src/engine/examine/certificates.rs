@@ -29,9 +29,11 @@ impl<K: ExamineKube, B: BaoNodes, C: Clock> Examiner<'_, K, B, C> {
     }
 
     async fn certificates_of(&self, pod: &Pod, observed: &Observation) -> Option<Certificates> {
-        let (name, clients) = (&pod.pod.name, self.clients?);
+        let name = &pod.pod.name;
+        let clients = self.clients?;
         observed.node(name)?.health.known()?;
-        let (client, mut mounted) = (clients.of(name.as_str()), None);
+        let client = clients.of(name.as_str());
+        let mut mounted = None;
         if client.validity?.is_near_end(observed.at) {
             // This opens a new connection, in case the server has reloaded its file.
             self.ports.nodes.certificate(pod, &[]).await;

@@ -30,7 +30,8 @@ impl<K: RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
         let Some(set) = observed.voters.known() else {
             return Inventory::default();
         };
-        let (kube, clock) = (self.kube, self.ports.clock);
+        let kube = self.kube;
+        let clock = self.ports.clock;
         let claims = within(clock, TIMEOUT, kube.all_claims(set)).await;
         let mut inventory = claims.unwrap_or_else(|error| Inventory {
             claims: Fact::Unknown(error.into()),

@@ -122,7 +122,8 @@ pub(super) async fn read_logs<K: Kube, B, C: Clock>(
     suspect: Option<&PodName>,
     evidence: &mut Evidence,
 ) {
-    let (kube, context) = (&ports.kube, Context { observed, evidence });
+    let kube = &ports.kube;
+    let context = Context { observed, evidence };
     // The request for a log on a lost node would hang.
     let pods = observed.workloads().flat_map(|set| &set.pods);
     let logs = pods

@@ -67,7 +67,8 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         memory: &Memory,
         lease: &Ownership,
     ) -> Result<Option<Repair>, PortError> {
-        let (kube, nodes) = (self.kube, self.ports().nodes);
+        let kube = self.kube;
+        let nodes = self.ports().nodes;
         let gone = |what: String| PortError::Conflict { what };
         let pod = |name: &PodName| {
             view.observed
@@ -251,13 +252,12 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         repair: &Repair,
         view: &View,
     ) -> Result<Repair, PortError> {
-        let (from, cluster) = (
-            from?,
-            view.observed
-                .cluster
-                .known()
-                .ok_or_else(|| PortError::other("the cluster could not be read"))?,
-        );
+        let from = from?;
+        let cluster = view
+            .observed
+            .cluster
+            .known()
+            .ok_or_else(|| PortError::other("the cluster could not be read"))?;
         let file = self
             .settings
             .request

@@ -114,7 +114,8 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         start_by: Duration,
         lease: &Ownership,
     ) -> Result<Option<Finished>, PortError> {
-        let (kube, Job { volume, view, .. }) = (self.kube, job);
+        let kube = self.kube;
+        let Job { volume, view, .. } = job;
         let server = &volume.pod;
         let decided = self.clock.monotonic();
         self.remove_earlier_helper(volume, lease).await?;
@@ -165,7 +166,8 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         tracing::debug!("wrote: the helper pod of {server}");
         let failed = |why: String| PortError::Invalid(format!("the helper pod of {server} {why}"));
         let began = self.clock.monotonic();
-        let (mut checked, mut is_outdated) = (began, false);
+        let mut checked = began;
+        let mut is_outdated = false;
         let result = loop {
             self.clock.sleep(POLL / 2).await;
             match self.api(kube.helper(server)).await? {
@@ -208,7 +210,8 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
     /// Deletes a server's helper pod, unless it may be the last pod that keeps a deleted claim, and
     /// so the volume.
     pub(super) async fn remove_helper(&self, volume: &Volume) -> Result<(), PortError> {
-        let (kube, Volume { pod, claim, .. }) = (self.kube, volume);
+        let kube = self.kube;
+        let Volume { pod, claim, .. } = volume;
         if self.api(kube.helper(pod)).await?.is_none() {
             return Ok(());
         }

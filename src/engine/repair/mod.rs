@@ -272,7 +272,8 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
         write: RecordWrite<'_>,
         lease: &Ownership,
     ) -> Result<(), PortError> {
-        let (previous, began) = (self.stored.borrow().clone(), self.clock.monotonic());
+        let previous = self.stored.borrow().clone();
+        let began = self.clock.monotonic();
         self.is_unsure.set(true);
         loop {
             let request = self.api(self.kube.write_repair(previous.as_ref(), write));
@@ -331,7 +332,8 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
             let Some(step) = repair.step().filter(|it| !is_end(it)).cloned() else {
                 return Ok(repair);
             };
-            let (number, of) = (repair.done + 1, repair.steps.len());
+            let number = repair.done + 1;
+            let of = repair.steps.len();
             let current = Some((number, step.to_string()));
             if shown != current {
                 shown = current;
@@ -376,8 +378,10 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
             ..Memory::default()
         };
         let mut deadline = self.clock.monotonic() + self.settings.step_timeout;
-        let (mut acted, mut key_deadline) = (self.clock.monotonic(), None);
-        let (mut first_act, mut grace) = (None, None);
+        let mut acted = self.clock.monotonic();
+        let mut key_deadline = None;
+        let mut first_act = None;
+        let mut grace = None;
         if !matches!(step, Step::Bootstrap { .. }) {
             self.root.take();
         }

@@ -329,7 +329,8 @@ mod tests {
 
     #[test]
     fn an_api_server_outage_produces_no_pod_events() {
-        let (mut changes, history) = (Changes::default(), History::default());
+        let mut changes = Changes::default();
+        let history = History::default();
         let seen = Example::three("2.6.2");
         let mut blind = seen.clone();
         let away = || "connection refused".to_owned();

@@ -23,7 +23,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
-        let (world, checked) = (self.world(run_state, observed), &self.checked);
+        let world = self.world(run_state, observed);
+        let checked = &self.checked;
         let mut halt = checked_input::already_applied(&decision, &world, checked)
             .or_else(|| checked_input::has_recovered(&decision, &world, checked));
         if halt.is_none() && checked_input::is_needed(&decision, &world) {

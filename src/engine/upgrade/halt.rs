@@ -216,7 +216,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             at: self.ports.clock.wall(),
         });
         let action = Action::Record { record };
-        let (act, observed) = (self.under(ownership), with(*cluster, observed));
+        let act = self.under(ownership);
+        let observed = with(*cluster, observed);
         let write = act.perform(&action, &observed, &self.run, WriteMode::Real);
         if let Err(error) = self.while_held(ownership, write).await {
             tracing::warn!(%error, "could not record the halt in the cluster");

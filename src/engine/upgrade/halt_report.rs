@@ -61,7 +61,8 @@ pub(super) async fn evidence<K: Kube, B: Bao, C: Clock>(
 
     observed: &Observation,
 ) -> (Halt, HaltedOn) {
-    let (kube, mut on) = (ports.kube, HaltedOn::new(observed));
+    let kube = ports.kube;
+    let mut on = HaltedOn::new(observed);
     if halt.reason == HaltReason::HookFailed
         && let Some(Some(job)) = observed.hook.known()
     {

@@ -106,7 +106,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         leader: &Pod,
         pod: &Pod,
     ) -> Option<Decision> {
-        let (name, compared) = (&pod.pod.name, &mut run_state.mounts);
+        let name = &pod.pod.name;
+        let compared = &mut run_state.mounts;
         let what = format!("the mounts of {name}");
         let now = self.ports.clock.monotonic();
         let since = *compared.since.entry(pod.pod.uid.clone()).or_insert(now);
@@ -176,7 +177,9 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         };
         let is_list_complete = backends.is_complete();
         let mut is_partial = !is_list_complete;
-        let (mut broken, mut sealed, mut requests) = (Vec::new(), None, 0);
+        let mut broken = Vec::new();
+        let mut sealed = None;
+        let mut requests = 0;
         for mount in backends.mounted.iter().filter(|it| mounts::is_compared(it)) {
             let key = (pod.pod.uid.clone(), mount.path.clone());
             if compared.working.contains(&key) {

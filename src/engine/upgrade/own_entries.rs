@@ -53,7 +53,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         if let Ok(leader) = leadership::leader(observed) {
             run_state.last_touch = clock.monotonic();
             let node = leader.pod.pod.clone();
-            let (act, action) = (self.under(ownership), Action::CommitEntry { node });
+            let act = self.under(ownership);
+            let action = Action::CommitEntry { node };
             let made = act.perform(&action, observed, &self.run, WriteMode::Real);
             let since = run_state
                 .failed_entry

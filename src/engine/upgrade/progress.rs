@@ -112,7 +112,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 .iter()
                 .zip(blockers)
                 .all(|(told, now)| told.same_wait(now));
-        let (waiting_s, left_s) = (waited.as_secs(), left.map(|left| left.as_secs()));
+        let waiting_s = waited.as_secs();
+        let left_s = left.map(|left| left.as_secs());
         let same = same || run_state.deadlines.are_recurring(blockers);
         run_state.told = blockers.to_vec();
         if !same {

@@ -37,7 +37,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
-        let (clock, world) = (self.ports.clock, self.world(run_state, observed));
+        let clock = self.ports.clock;
+        let world = self.world(run_state, observed);
         let Some((set, pods)) = replacement::to_check(&decision, &world) else {
             return decision;
         };

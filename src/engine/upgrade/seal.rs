@@ -52,7 +52,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             let message = seal::stall_message(pod, &kind);
             return self.during_stall(run_state, message, decision).await;
         }
-        let (began, leader) = (world.now, seal::to_test(&decision, &world).cloned());
+        let began = world.now;
+        let leader = seal::to_test(&decision, &world).cloned();
         run_state.seal.stalled_since = None;
         let has_evidence = probes.has_working_seal()
             || seal::has_just_unsealed(observed, seal_service::EVIDENCE_LASTS);

@@ -33,7 +33,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
     ) -> bool {
         let message = shown_phase::missing(&self.world(run_state, observed));
-        let (clock, writes) = (self.ports.clock, &mut run_state.phase_writes);
+        let clock = self.ports.clock;
+        let writes = &mut run_state.phase_writes;
         let Some((message, cluster)) = message.zip(observed.cluster.known()) else {
             return false;
         };

@@ -51,7 +51,8 @@ impl Stability {
         checked: &[Server],
         is_needed: bool,
     ) -> Result<Option<Decision>, PortError> {
-        let (pods, mut found) = (stability::to_watch(world), Vec::new());
+        let pods = stability::to_watch(world);
+        let mut found = Vec::new();
         for (_, pod) in pods.iter().filter(|it| it.1.ready) {
             let exits = &pod.exits;
             let seen = self
@@ -101,7 +102,8 @@ impl Stability {
         mut probes: Vec<Probe>,
         now: Duration,
     ) -> Result<Option<Decision>, PortError> {
-        let (name, uid) = (&pod.pod.name, pod.pod.uid.clone());
+        let name = &pod.pod.name;
+        let uid = pod.pod.uid.clone();
         probes.retain(|it| it.kind == ProbeKind::Liveness || !pod.ready);
         let since = self.failing_since.remove(&uid).unwrap_or(now);
         let Some(failure) = servers.failed_probe(pod, &probes).await? else {

@@ -43,10 +43,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         {
             return false;
         }
-        let (edited, stopped) = (
-            pin!(self.edited(observed)),
-            pin!(self.stop.other_than(self.stop.requested())),
-        );
+        let edited = pin!(self.edited(observed));
+        let stopped = pin!(self.stop.other_than(self.stop.requested()));
         let timeout = pin!(clock.sleep(EXAMINATION));
         let examined = self.examiner.examine(observed, Occasion::Run(None));
         let evidence = unless(examined, select(select(edited, stopped), timeout)).await;

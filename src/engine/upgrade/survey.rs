@@ -321,7 +321,8 @@ pub(crate) async fn catch_up<K: Kube, B: BaoNodes, C: Clock>(
     // Keep the planned blue/green resources: no run record names them yet, so a new observation
     // would omit them.
     let before = &survey.observed;
-    let (read, hook) = (before.colour_parts.clone(), before.hook.clone());
+    let read = before.colour_parts.clone();
+    let hook = before.hook.clone();
     survey.observed = observe(ports, Freshness::Fresh).await;
     survey.observed.colour_parts = read;
     survey.observed.hook = hook;

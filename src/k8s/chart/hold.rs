@@ -61,7 +61,8 @@ fn saved(set: &StatefulSet) -> Option<StatefulSetUpdateStrategy> {
 /// The field manager that applied the partition from a manifest.
 fn partition_manager(set: &StatefulSet) -> Option<String> {
     set.managed_fields().iter().find_map(|entry| {
-        let (manager, fields) = (entry.manager.as_deref()?, entry.fields_v1.as_ref()?);
+        let manager = entry.manager.as_deref()?;
+        let fields = entry.fields_v1.as_ref()?;
         fields
             .0
             .pointer("/f:spec/f:updateStrategy/f:rollingUpdate/f:partition")?;

@@ -56,9 +56,8 @@ pub(crate) async fn find(client: &Client, namespace: &str) -> BTreeMap<String, R
     }
     for pod in pods.into_iter().flatten() {
         if let Some(set) = set_of(&pod.name_any()) {
-            let (remains, label) = (found.entry(set).or_default(), |key| {
-                pod.labels().get(key).map(|it| clean(it))
-            });
+            let remains = found.entry(set).or_default();
+            let label = |key| pod.labels().get(key).map(|it| clean(it));
             remains.pods.push(clean(&pod.name_any()));
             let mut containers = pod.spec.iter().flat_map(|it| &it.containers);
             let image = containers

@@ -47,7 +47,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     pub(crate) async fn stored_lease(&self) -> Result<Option<Lease>, PortError> {
-        let (what, path) = (self.lease_what(), self.lease_path());
+        let what = self.lease_what();
+        let path = self.lease_path();
         wire::get(&self.own, &what, &path).await
     }
 

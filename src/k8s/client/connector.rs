@@ -127,7 +127,8 @@ fn proxy_login(proxy: &Uri) -> Option<(String, String)> {
 }
 
 fn with_socks_port(proxy: &Uri) -> Uri {
-    let (host, port) = (proxy.host().unwrap_or_default(), proxy.port_u16());
+    let host = proxy.host().unwrap_or_default();
+    let port = proxy.port_u16();
     let address = format!("socks5://{host}:{}", port.unwrap_or(1080));
     address.parse().unwrap_or_else(|_| proxy.clone())
 }

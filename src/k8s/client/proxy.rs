@@ -46,7 +46,8 @@ fn parse(source: &str, proxy: &str) -> Result<Uri, String> {
 }
 
 fn is_exempt(server: &Uri, exemptions: &str) -> bool {
-    let (host, port) = (host(server), server.port_u16().unwrap_or(443));
+    let host = host(server);
+    let port = server.port_u16().unwrap_or(443);
     let exemptions = exemptions.to_ascii_lowercase();
     let mut entries = exemptions.split(',').map(str::trim);
     is_local(server) || entries.any(|entry| matches(entry, &host, port))

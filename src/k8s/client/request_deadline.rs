@@ -95,7 +95,8 @@ where
         // Set no deadline on a connection upgrade, such as a port-forward. The caller sets its own
         // deadline, which also covers the handshakes that follow.
         let opens_a_stream = request.headers().contains_key(UPGRADE);
-        let (limit, passed) = (*limit, (!opens_a_stream).then(|| sleep(*limit)));
+        let passed = (!opens_a_stream).then(|| sleep(*limit));
+        let limit = *limit;
         let is_long = is_long(&request);
         let answer = Box::pin(self.inner.call(request));
         Box::pin(async move {

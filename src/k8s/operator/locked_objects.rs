@@ -38,7 +38,8 @@ impl<C: Clock + 'static> Kube<C> {
         mut body: Value,
         mode: WriteMode,
     ) -> Result<T, PortError> {
-        let (what, path) = (&object.what, &object.path);
+        let what = &object.what;
+        let path = &object.path;
         if wire::get::<Value>(&self.own, what, path).await?.is_some() {
             return Err(PortError::Conflict { what: what.clone() });
         }
@@ -73,7 +74,8 @@ impl<C: Clock + 'static> Kube<C> {
         mut body: Value,
         mode: WriteMode,
     ) -> Result<T, PortError> {
-        let (what, path) = (&object.what, &object.path);
+        let what = &object.what;
+        let path = &object.path;
         if let Some(version) = object.version {
             body["metadata"]["resourceVersion"] = json!(version);
         }
@@ -113,7 +115,8 @@ impl<C: Clock + 'static> Kube<C> {
         grace_seconds: Option<u32>,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let (what, path) = (&object.what, &object.path);
+        let what = &object.what;
+        let path = &object.path;
         if self.maintenance_override && !object.open {
             let body = json!({
                 "metadata": {

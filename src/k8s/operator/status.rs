@@ -281,7 +281,8 @@ fn is_there(object: &DynamicObject, pointer: &str) -> bool {
 /// A merge patch that removes the fields that are in `present` but not in `wanted`, or `None` if
 /// there are none.
 pub(crate) fn removals(wanted: &Value, present: &Value) -> Option<Value> {
-    let (wanted, present) = (wanted.as_object()?, present.as_object()?);
+    let wanted = wanted.as_object()?;
+    let present = present.as_object()?;
     let mut nulls = Map::new();
     for (key, value) in present {
         match wanted.get(key) {

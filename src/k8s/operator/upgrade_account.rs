@@ -50,7 +50,8 @@ impl<C: Clock + 'static> Kube<C> {
             made = wire::create(&self.locked, &what, &all, &body, WriteMode::Real).await;
             if self.maintenance_override && !marks && made.is_ok() {
                 let open = json!({ "metadata": { "annotations": { MAINTENANCE: null } } });
-                let (merge, real) = (wire::Patch::Merge, WriteMode::Real);
+                let merge = wire::Patch::Merge;
+                let real = WriteMode::Real;
                 made = wire::patch(&self.locked, &what, &path, merge, &open, real).await;
             }
         }

@@ -38,7 +38,8 @@ pub(super) fn names(set: &StatefulSet, pod: &PodName) -> Vec<(String, String)> {
 }
 
 pub(super) fn parse(claim: PersistentVolumeClaim) -> Claim {
-    let (name, spec) = (claim.name_any(), claim.spec.unwrap_or_default());
+    let name = claim.name_any();
+    let spec = claim.spec.unwrap_or_default();
     let volume = spec.volume_name.filter(|it| !it.is_empty());
     let mut modes = spec.access_modes.iter().flatten();
     let state = if claim.metadata.deletion_timestamp.is_some() {
@@ -128,7 +129,8 @@ impl<C: Clock + 'static> Kube<C> {
         object: &StatefulSet,
         set: &Workload,
     ) -> Result<Vec<Claim>, PortError> {
-        let (mut found, mut ordinals) = (Vec::new(), 0..set.replicas);
+        let mut found = Vec::new();
+        let mut ordinals = 0..set.replicas;
         loop {
             let is_beyond = ordinals.start > 0;
             let pods = ordinals.clone().map(|it| PodName::of(&set.name, it));
@@ -201,10 +203,8 @@ impl<C: Clock + 'static> Kube<C> {
 
     async fn retain(&self, volume: &str, mode: WriteMode) -> Result<(), PortError> {
         const POLICY: &str = "persistentVolumeReclaimPolicy";
-        let (what, path) = (
-            format!("persistentvolume {volume}"),
-            format!("/api/v1/persistentvolumes/{volume}"),
-        );
+        let what = format!("persistentvolume {volume}");
+        let path = format!("/api/v1/persistentvolumes/{volume}");
         let is_retained = |it: &Value| it["spec"][POLICY] == "Retain";
         if wire::get(&self.own, &what, &path)
             .await?

@@ -68,9 +68,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     fn locked<'a>(&self, kind: &str, object: &'a impl ResourceExt) -> LockedObject<'a> {
-        let (name, has) = (object.name_any(), |key| {
-            object.annotations().contains_key(key)
-        });
+        let name = object.name_any();
+        let has = |key| object.annotations().contains_key(key);
         LockedObject {
             what: format!("{kind} {name}"),
             path: core_path(&self.reference.namespace, &format!("{kind}s"), &name),
@@ -107,7 +106,8 @@ impl<C: Clock + 'static> Kube<C> {
             None if map.annotations().contains_key(MAINTENANCE_OURS) => json!({}),
             None => return Ok(()),
         };
-        let (object, body) = (self.locked("configmap", &map), json!({ "data": data }));
+        let object = self.locked("configmap", &map);
+        let body = json!({ "data": data });
         let write = self.write_locked::<Value>(&object, Patch::Merge, body, mode);
         write.await.map(drop)
     }
@@ -207,10 +207,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         directory: &str,
         operation: &FileOperation,
     ) -> Result<String, PortError> {
-        let (pod, command) = (
-            volume.pod.as_str(),
-            helper_pod::command(operation, volume, &volume.path, directory),
-        );
+        let pod = volume.pod.as_str();
+        let command = helper_pod::command(operation, volume, &volume.path, directory);
         let command: Vec<&str> = command.iter().map(String::as_str).collect();
         let output = match operation {
             FileOperation::Copy => self.exec_within(TRANSFER, pod, &command).await?,
@@ -327,7 +325,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             Some(_) => return Ok(()),
             None => None,
         };
-        let (LockedObject { what, path, .. }, uid) = (self.locked("pod", &pod), pod.uid());
+        let LockedObject { what, path, .. } = self.locked("pod", &pod);
+        let uid = pod.uid();
         let uid = uid.unwrap_or_default();
         match wire::delete_within(&self.own, &what, &path, &uid, grace, WriteMode::Real).await {
             Err(PortError::NotFound(_)) => Ok(()),

@@ -107,7 +107,8 @@ impl<C: Clock + 'static> Kube<C> {
         previous: Option<&Repair>,
         write: RecordWrite<'_>,
     ) -> Result<(), PortError> {
-        let (key, mode) = (RunRecord::ANNOTATION, WriteMode::Real);
+        let key = RunRecord::ANNOTATION;
+        let mode = WriteMode::Real;
         if let RunStore::Lease = self.layout().store {
             let what = self.lease_what();
             let lease = self.stored_lease().await?;
@@ -136,7 +137,8 @@ impl<C: Clock + 'static> Kube<C> {
             RecordWrite::Store(_) => Some(true),
             _ => previous.map_or(cluster.spec.paused, |it| it.paused_before),
         };
-        let (annotations, spec) = (json!({ key: text }), json!({ "paused": paused }));
+        let annotations = json!({ key: text });
+        let spec = json!({ "paused": paused });
         self.patch_main(&cluster, Some(annotations), Some(spec), mode)
             .await
     }
@@ -172,7 +174,8 @@ mod tests {
         let dropped = write(&begun, Some(&first), RecordWrite::FinishWithRun);
         assert_eq!(dropped, Ok(None));
         // A process with an outdated record cannot move the repair back.
-        let (second, third) = (first.advanced(), first.advanced().advanced());
+        let second = first.advanced();
+        let third = first.advanced().advanced();
         assert!(write(&begun, Some(&second), RecordWrite::Store(&third)).is_err());
         assert!(write(&begun, None, RecordWrite::Store(&second)).is_err());
     }

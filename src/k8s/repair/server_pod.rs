@@ -27,16 +27,12 @@ impl<C: Clock + 'static> Kube<C> {
         mut body: Value,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        let (what, pods) = (
-            format!("pod {name}"),
-            format!("/api/v1/namespaces/{}/pods", self.reference.namespace),
-        );
+        let what = format!("pod {name}");
+        let pods = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
         let path = format!("{pods}/{name}");
         let metadata = &mut body["metadata"];
-        let (mut labels, owners) = (
-            metadata["labels"].take(),
-            metadata["ownerReferences"].take(),
-        );
+        let mut labels = metadata["labels"].take();
+        let owners = metadata["ownerReferences"].take();
         metadata["labels"] = unmanaged(&labels);
         metadata["annotations"][UNLABELED] = labels[REVISION].clone();
         let pod: Value = match wire::get(&self.own, &what, &path).await? {

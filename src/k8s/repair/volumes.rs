@@ -101,7 +101,8 @@ fn request(template: &core::PersistentVolumeClaim) -> Capacity {
 }
 
 fn parse(volume: core::PersistentVolume, namespace: &str) -> PersistentVolume {
-    let (name, spec) = (volume.name_any(), volume.spec.unwrap_or_default());
+    let name = volume.name_any();
+    let spec = volume.spec.unwrap_or_default();
     let is_dedicated = is_dedicated(&name, &spec);
     let binding = match &spec.claim_ref {
         None => Binding::Free,

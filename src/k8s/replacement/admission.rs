@@ -65,7 +65,8 @@ impl<C: Clock + 'static> Kube<C> {
     async fn control(&self, compared: &Comparison) -> Result<Running, PortError> {
         let mut copy = compared.before.clone();
         copy.spec.get_or_insert_default().template = as_template(&compared.running);
-        let (template, pod) = (compared.pod_of(&compared.before)?, compared.pod_of(&copy)?);
+        let template = compared.pod_of(&compared.before)?;
+        let pod = compared.pod_of(&copy)?;
         Ok(
             match futures::try_join!(self.admit(template), self.admit(pod))? {
                 (Answer::Accepted(_) | Answer::OverQuota(_), _) => Running::TemplateAccepted,

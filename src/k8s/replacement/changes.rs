@@ -281,7 +281,8 @@ pub(super) fn of_config(server: &Server) -> Vec<Change> {
 }
 
 pub(super) fn of_settings(running: &ServerConfig, next: &ServerConfig) -> Vec<Change> {
-    let (none, mut changes) = (BTreeMap::new(), Vec::new());
+    let none = BTreeMap::new();
+    let mut changes = Vec::new();
     let mut add = |name: &str, exists: [bool; 2]| {
         let [from, to] = exists.map(|it| if it { Shown::Hidden } else { Shown::Absent });
         // Only a leader registers the declared plugins.

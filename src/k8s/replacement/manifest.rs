@@ -22,7 +22,8 @@ pub(in crate::k8s) fn of(set: &StatefulSet, revision: &str, name: &PodName) -> V
     metadata["ownerReferences"] = json!([{
         "apiVersion": "apps/v1", "kind": "StatefulSet", "name": set.metadata.name, "uid": set.metadata.uid, "controller": true,
     }]);
-    let (mut volumes, mut seen) = (volumes_of(set, name), BTreeSet::new());
+    let mut volumes = volumes_of(set, name);
+    let mut seen = BTreeSet::new();
     volumes.retain(|it| seen.insert(it.name.clone()));
     pod["spec"]["volumes"] = json!(volumes);
     pod["spec"]["hostname"] = json!(name);

@@ -138,7 +138,8 @@ impl Comparison {
             let of_pod = spec.security_context.unwrap_or_default();
             (own.or(of_pod.run_as_user), of_pod.fs_group)
         };
-        let ((before, _), (user, group)) = (identity(&self.before), identity(&self.after));
+        let (before, _) = identity(&self.before);
+        let (user, group) = identity(&self.after);
         user != before && user != Some(0) && group.is_none()
     }
 
@@ -164,7 +165,8 @@ impl Comparison {
     /// By how much the replacement requests more than the running pod, and how much in total.
     pub(super) fn growth(&self) -> Result<Option<(Amounts, Amounts)>, PortError> {
         let before = requests(&self.pod_of(&self.before)?)?;
-        let (mut total, mut increase) = (requests(&self.running)?, Amounts::new());
+        let mut total = requests(&self.running)?;
+        let mut increase = Amounts::new();
         for (resource, amount) in requests(&self.pod_of(&self.after)?)? {
             // The running pod also has what admission has added.
             let held = total.entry(resource.clone()).or_default();
@@ -253,7 +255,8 @@ impl<C: Clock + 'static> Kube<C> {
             Some(old) => (old, Baseline::Template),
             None => (admission::as_template(running), Baseline::Pod),
         };
-        let (mut before, mut after) = (live.clone(), live.clone());
+        let mut before = live.clone();
+        let mut after = live.clone();
         if let Some(proposed) = rollout.proposed {
             after.spec.clone_from(&proposed.set.spec);
         }

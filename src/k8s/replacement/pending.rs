@@ -89,7 +89,8 @@ impl<C: Clock + 'static> Kube<C> {
         let live = live.ok_or_else(|| PortError::Conflict {
             what: format!("statefulset {}", set.name),
         })?;
-        let (mut differences, mut selectors) = (Vec::new(), None);
+        let mut differences = Vec::new();
+        let mut selectors = None;
         for server in servers {
             let Some(running) = pods.iter().find(|it| it.name_any() == server.pod.as_str()) else {
                 continue;

@@ -45,7 +45,8 @@ impl<C: Clock + 'static> Kube<C> {
         )?;
         let live =
             live.ok_or_else(|| PortError::NotFound(format!("statefulset {}", workload.name)))?;
-        let (new, mut longest) = (template(&live).spec.unwrap_or_default(), None);
+        let new = template(&live).spec.unwrap_or_default();
+        let mut longest = None;
         for name in workload.outdated().map(|it| &it.pod.name) {
             if let Some(pod) = pods.iter().find(|it| it.name_any() == name.as_str()) {
                 let old = Box::pin(self.template_of(&live, pod)).await?;
@@ -160,10 +161,8 @@ pub(super) fn liveness_window(
     let is_requested = requested
         .iter()
         .any(|it| it.kind == ProbeKind::Liveness && !matches!(it.target, Target::Command(_)));
-    let (before, grace) = (
-        all(old),
-        new.termination_grace_period_seconds.unwrap_or(30).min(30),
-    );
+    let before = all(old);
+    let grace = new.termination_grace_period_seconds.unwrap_or(30).min(30);
     let windows = all(new).into_iter().filter_map(|container| {
         let earlier = before.iter().find(|it| it.name == container.name);
         let is_known = if container.name == CONTAINER {

@@ -34,10 +34,12 @@ pub(super) fn exceeded(
     quotas: &[Quota],
 ) -> Result<Option<String>, PortError> {
     let freed = each(running, &[])?;
-    let (before, after) = (each(before, &[])?, each(after, &[])?);
+    let before = each(before, &[])?;
+    let after = each(after, &[])?;
     let listed = quotas.iter().filter(|it| !it.scoped).find_map(|quota| {
         let limit = quota.limits.iter().find(|it| {
-            let (old, new) = (before.get(&it.resource), after.get(&it.resource));
+            let old = before.get(&it.resource);
+            let new = after.get(&it.resource);
             // Admission treats an unchanged amount as it treated that of the running pod.
             let needed = if old == new {
                 freed.get(&it.resource)
@@ -89,14 +91,13 @@ pub(in crate::k8s) fn shortages(error: &str) -> Option<Vec<Shortage<'_>>> {
             .map(|it| it.split_once('='))
             .collect()
     };
-    let (quota, used, limited) = (
-        part("exceeded quota: ").filter(|_| !error.ends_with('…'))?,
-        amounts(" used: ")?,
-        amounts(" limited: ")?,
-    );
+    let quota = part("exceeded quota: ").filter(|_| !error.ends_with('…'))?;
+    let used = amounts(" used: ")?;
+    let limited = amounts(" limited: ")?;
     let requested = amounts(" requested: ")?.into_iter();
     let all = requested.filter_map(|(resource, needed)| {
-        let (used, hard) = (*used.get(resource)?, *limited.get(resource)?);
+        let used = *used.get(resource)?;
+        let hard = *limited.get(resource)?;
         Some(Shortage {
             quota,
             resource,

@@ -55,7 +55,8 @@ impl<'a> Pair<'a> {
         (after, admitted): (&Pod, Option<Box<Pod>>),
         pods: &'a [Rc<Pod>],
     ) -> Result<Self, PortError> {
-        let (old, held) = (requests(before)?, requests(running)?);
+        let old = requests(before)?;
+        let held = requests(running)?;
         let grows = requests(after)?
             .iter()
             .any(|(resource, it)| Some(it) > old.get(resource).max(held.get(resource)));

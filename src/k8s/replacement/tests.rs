@@ -194,7 +194,9 @@ fn a_zonal_volume_confines_only_a_pod_that_must_leave_the_zone() {
 
 #[test]
 fn a_larger_pod_must_fit_beside_the_other_pods_of_its_node() {
-    let (old, mut other, node) = (requesting("1"), requesting("2"), node(&json!({})));
+    let old = requesting("1");
+    let mut other = requesting("2");
+    let node = node(&json!({}));
     other.metadata.uid = None;
     let cpu = || "cpu".to_owned();
     for (request, expected) in [
@@ -216,7 +218,9 @@ fn anti_affinity_ignores_the_pod_that_is_replaced() {
     let rules =
         json!({ "podAntiAffinity": { "requiredDuringSchedulingIgnoredDuringExecution": [term] } });
     let new: Pod = with_server(json!({ "affinity": rules }), json!({}));
-    let (old, mut other, nodes) = (requesting("1"), requesting("1"), [node(&json!({}))]);
+    let old = requesting("1");
+    let mut other = requesting("1");
+    let nodes = [node(&json!({}))];
     other.metadata.uid = None;
     for (pod, is_rejected) in [(old.clone(), false), (other, true)] {
         let pods = [Rc::new(pod)];

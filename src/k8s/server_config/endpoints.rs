@@ -298,13 +298,11 @@ mod tests {
                 "readinessProbe": { "httpGet": { "port": port } } });
             from_value(spec).expect("a container")
         };
-        let (template, next) = (
-            container("https", 8443),
-            Endpoint {
-                port: 8443,
-                is_plain: false,
-            },
-        );
+        let template = container("https", 8443);
+        let next = Endpoint {
+            port: 8443,
+            is_plain: false,
+        };
         assert_eq!(inferred(&template, &template, next), next);
         let old = Endpoint {
             port: 8200,

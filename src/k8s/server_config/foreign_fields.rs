@@ -39,7 +39,8 @@ pub(super) fn keep(live: &StatefulSet, proposed: &mut StatefulSet) {
     let (Some(now), Some(next)) = (&live.spec, &mut proposed.spec) else {
         return;
     };
-    let (now, next) = (&now.template, &mut next.template);
+    let now = &now.template;
+    let next = &mut next.template;
     if let (Some(now), Some(next)) = (&now.metadata, &mut next.metadata) {
         for (field, now, next) in [
             ("f:labels", &now.labels, &mut next.labels),

@@ -241,7 +241,8 @@ impl Launch<'_> {
         found: &mut Description,
         render: impl Fn(&str) -> String,
     ) {
-        let (mut files, mut all_read) = (BTreeMap::new(), true);
+        let mut files = BTreeMap::new();
+        let mut all_read = true;
         for projection in projections {
             let source = &projection.source;
             let data = self.read(source, projection.optional, sources, found);
@@ -290,7 +291,8 @@ impl Launch<'_> {
         };
         if let Some(Ok(text)) = self.copy {
             let what = format!("{CHART_COPY} in {}", self.name);
-            let (mut copied, mut stored) = (Description::default(), Description::default());
+            let mut copied = Description::default();
+            let mut stored = Description::default();
             copied.parse(&what, text);
             Launch {
                 started: None,

@@ -127,7 +127,8 @@ mod tests {
             { "name": "projected", "projected": { "sources": [{ "secret": { "name": "c" } }] } },
             { "name": "csi", "csi": { "driver": "certificates" } },
         ]));
-        let (container, volumes) = (container.expect("a container"), volumes.expect("volumes"));
+        let container = container.expect("a container");
+        let volumes = volumes.expect("volumes");
         for (file, expected) in [
             ("/tls/tls.crt", Some("a tls.crt")),
             ("/tls/nested/x.crt", Some("b k")),

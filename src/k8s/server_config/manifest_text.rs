@@ -52,7 +52,8 @@ fn json_stream(text: &str) -> Option<String> {
         return None;
     }
     let mut values = serde_json::Deserializer::from_str(text).into_iter::<IgnoredAny>();
-    let (mut separated, mut start) = (String::new(), 0);
+    let mut separated = String::new();
+    let mut start = 0;
     while let Some(value) = values.next() {
         value.ok()?;
         separated.extend(["---\n", text[start..values.byte_offset()].trim(), "\n"]);

@@ -161,8 +161,8 @@ impl Manifests {
                 Ok((source, data))
                     if sources.get(&source).is_some_and(|it| *it != data) && is_used() =>
                 {
-                    let (kind, name) =
-                        (object["kind"].as_str().unwrap_or_default(), name_of(object));
+                    let kind = object["kind"].as_str().unwrap_or_default();
+                    let name = name_of(object);
                     return Err(format!("it has {kind} {name} twice, with different data"));
                 }
                 Ok((source, data)) => drop(sources.insert(source, data)),

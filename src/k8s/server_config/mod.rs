@@ -127,7 +127,9 @@ impl<C: Clock + 'static> Kube<C> {
         let labels = labels
             .and_then(|metadata| metadata.labels.clone())
             .unwrap_or_default();
-        let (sources, next_sources, labels) = (&sources, &next_sources, &labels);
+        let sources = &sources;
+        let next_sources = &next_sources;
+        let labels = &labels;
         let next_spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
         let servers = launches.iter().map(|(now, next)| async move {
             let found = match now {
@@ -178,7 +180,8 @@ impl<C: Clock + 'static> Kube<C> {
             .statefulset(name, Pool::Voters, Freshness::Fresh)
             .await?
             .ok_or_else(missing)?;
-        let (own, mut found) = (cluster.config_map(), ConfigSources::default());
+        let own = cluster.config_map();
+        let mut found = ConfigSources::default();
         let pod = PodName(format!("{name}-0"));
         let launch = Launch {
             generated: Generated::Chart,

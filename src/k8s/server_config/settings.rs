@@ -396,7 +396,8 @@ mod tests {
         let volume = json!({ "name": "seal", "secret": { "secretName": secret } });
         let volumes = &[from_value(volume).expect("a volume")];
         let env = &Environment::of(container, ("bao-0", None), |_| None);
-        let (mut config, mut values) = (ServerConfig::default(), SealValues::default());
+        let mut config = ServerConfig::default();
+        let mut values = SealValues::default();
         merge(&parse(text).expect(text), &mut config, &mut values);
         config.seal_settings = Origins {
             env,

@@ -56,7 +56,8 @@ pub(in crate::k8s) fn chart_inputs(
             path
         };
         let (projections, within) = volumes::projected(&path, server, volumes).unwrap_or_default();
-        let (mut files, mut sources) = (Vec::new(), Vec::new());
+        let mut files = Vec::new();
+        let mut sources = Vec::new();
         for projection in &projections {
             let Some(data) = proposed.and_then(|it| it.sources.get(&projection.source)) else {
                 continue;
@@ -223,7 +224,8 @@ impl RealConfig {
                 continue;
             }
             for_each_block(node, &mut Vec::new(), &mut |labels, body| {
-                let (kind, labels) = (kind.clone(), labels.to_vec());
+                let kind = kind.clone();
+                let labels = labels.to_vec();
                 self.blocks.push(Block { kind, labels, body });
             });
         }

@@ -41,7 +41,8 @@ impl<C: Clock + 'static> Kube<C> {
         lines: u32,
         limit: Duration,
     ) -> Parts<String> {
-        let (mut wanted, mut parts) = (Vec::new(), Parts::new());
+        let mut wanted = Vec::new();
+        let mut parts = Parts::new();
         for (_, pods) in objects.iter().filter(|(resource, _)| resource == PODS) {
             match pods {
                 // Collect only the OpenBao container's log. Sidecars, init containers and hooks run
@@ -93,7 +94,8 @@ impl<C: Clock + 'static> Kube<C> {
 fn logs_of(directory: &str, pods: &[Value], is_wanted: impl Fn(&str) -> bool) -> Vec<Log> {
     let mut logs = Vec::new();
     for pod in pods.iter().filter_map(|pod| Pod::deserialize(pod).ok()) {
-        let (namespace, name) = (pod.namespace().unwrap_or_default(), pod.name_any());
+        let namespace = pod.namespace().unwrap_or_default();
+        let name = pod.name_any();
         let statuses = pod.status.and_then(|status| status.container_statuses);
         for status in statuses.iter().flatten().filter(|it| is_wanted(&it.name)) {
             // Skip invalid names, because they become part of a URL and of a path in the archive.

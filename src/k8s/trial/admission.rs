@@ -64,9 +64,11 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
     }
 
     async fn adjusted(&self, mut pod: Value, purpose: Purpose) -> Result<Value, PortError> {
-        let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
+        let kube = self.kube;
+        let what = format!("pod {}", self.design.pod);
         let path = format!("/api/v1/namespaces/{}/pods", kube.reference.namespace);
-        let (mut attempt, mut has_less_memory) = (0, false);
+        let mut attempt = 0;
+        let mut has_less_memory = false;
         let mut needs_priority = purpose == Purpose::Scheduler;
         loop {
             attempt += 1;
@@ -92,7 +94,8 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                 Err(error) if error.is_transient() || attempt > ADJUSTMENTS => return Err(error),
                 Err(error) => error,
             };
-            let (text, before) = (error.to_string(), pod.clone());
+            let text = error.to_string();
+            let before = pod.clone();
             let lacking = shortages(&text).unwrap_or_default();
             // The quota can still count this trial's last pod.
             if !lacking.is_empty() && self.has_had_pod.take() {

@@ -96,8 +96,10 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         candidate: Candidate<'_>,
     ) -> Result<KubeTrial<'_, C>, PortError> {
-        let (cluster, rollout) = (candidate.cluster, candidate.rollout);
-        let (workload, proposed) = (rollout.workload, rollout.proposed);
+        let cluster = candidate.cluster;
+        let rollout = candidate.rollout;
+        let workload = rollout.workload;
+        let proposed = rollout.proposed;
         let missing = || PortError::NotFound(format!("the server container of {}", workload.name));
         let current = self.statefulset(&workload.name, Pool::Voters, Freshness::Fresh);
         let current = current.await?.ok_or_else(missing)?;
@@ -230,11 +232,10 @@ impl<C: Clock + 'static> Kube<C> {
         placement: &Placement<'_>,
         server: &Server,
     ) -> Option<(Control, Variant)> {
-        let (set, config) = (&compared.before, server.running.as_ref()?);
-        let (container, volumes) = (
-            statefulsets::server(set)?,
-            server_config::volumes_of(set, &server.pod),
-        );
+        let set = &compared.before;
+        let config = server.running.as_ref()?;
+        let container = statefulsets::server(set)?;
+        let volumes = server_config::volumes_of(set, &server.pod);
         let mut inputs = self
             .config_inputs(cluster, &server.pod, (container, &volumes), None)
             .await
@@ -338,7 +339,8 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         manifest: &Value,
     ) -> BTreeMap<Source, Option<Digest>> {
-        let (mut used, mut digests) = (BTreeSet::new(), BTreeMap::new());
+        let mut used = BTreeSet::new();
+        let mut digests = BTreeMap::new();
         references(&manifest["spec"], &mut used);
         for source in used {
             if let Ok(contents) = self.read_source(&source).await {

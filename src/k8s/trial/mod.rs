@@ -214,7 +214,8 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
     }
 
     async fn create_from(&self, manifests: &[Value; 2], purpose: Purpose) -> Result<(), PortError> {
-        let (kube, what) = (self.kube, format!("pod {}", self.design.pod));
+        let kube = self.kube;
+        let what = format!("pod {}", self.design.pod);
         self.session.take();
         if let Some(other) = kube.trial_pod().await? {
             self.make_room(&other).await?;
@@ -364,7 +365,9 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
         let mut shell = Shell::open(&self.kube.api(), &self.design.pod).await?;
         shell.hold_pod().await?;
         self.session.replace(Some(Rc::new(Mutex::new(shell))));
-        let (mut real, mut names, mut unusable) = (RealConfig::default(), Vec::new(), None);
+        let mut real = RealConfig::default();
+        let mut names = Vec::new();
+        let mut unusable = None;
         let mut script = format!("set -e; umask 022; mkdir -m 777 {DIRECTORY}/raft\n");
         for (number, (name, text)) in self.real_files().await?.into_iter().enumerate() {
             if let Ok(text) = &text {
@@ -379,7 +382,8 @@ impl<C: Clock + 'static> TrialPod for KubeTrial<'_, C> {
             names.push(name);
         }
         for device in &self.api_devices {
-            let (path, file) = (json!(device.path.trim_end_matches('/')), json!(device.file));
+            let path = json!(device.path.trim_end_matches('/'));
+            let file = json!(device.file);
             let stanza =
                 format!("audit \"file\" {path} {{\n options {{\n file_path = {file}\n }}\n}}\n");
             unusable = unusable.or(real.merge(&stanza).err());

@@ -48,10 +48,8 @@ pub(super) async fn connects<C: Clock + 'static>(
     if pod.is_empty() {
         return None;
     }
-    let (port, http) = (
-        address.port.to_string(),
-        if address.is_http { "http" } else { "" },
-    );
+    let port = address.port.to_string();
+    let http = if address.is_http { "http" } else { "" };
     let command = ["/bin/sh", "-c", CONNECT, "sh", &address.host, &port, http];
     let answer = kube
         .exec_within(CONNECT_TIMEOUT, pod, &command)
@@ -179,7 +177,8 @@ pub(super) async fn compare<C: Clock + 'static>(
     labels: &Value,
     design: &mut Design,
 ) -> Vantage {
-    let (mut keeps_rules, mut has_policy) = (true, false);
+    let mut keeps_rules = true;
+    let mut has_policy = false;
     if let Ok(policies) = kube
         .api::<NetworkPolicy>()
         .list(&ListParams::default())
@@ -189,7 +188,8 @@ pub(super) async fn compare<C: Clock + 'static>(
         let now = running.map(|it| of(&json!(it.labels())));
         let then = of(&json!(next.metadata.as_ref().map(|it| &it.labels)));
         keeps_rules = !design.alters(&Aspect::Identity) || now.as_ref() == Some(&then);
-        let (own, servers) = (of(labels), now.filter(|_| keeps_rules).unwrap_or(then));
+        let own = of(labels);
+        let servers = now.filter(|_| keeps_rules).unwrap_or(then);
         design.isolation.extend(own.first().map(|it| {
             (
                 Route::Network,

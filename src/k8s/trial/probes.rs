@@ -55,10 +55,8 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
         &self,
         command: &[String],
     ) -> Result<ProbeRun, PortError> {
-        let (clock, ports) = (
-            self.kube.clock.as_ref(),
-            self.prepared.borrow().ports.clone(),
-        );
+        let clock = self.kube.clock.as_ref();
+        let ports = self.prepared.borrow().ports.clone();
         let mut shell = Shell::open(&self.kube.api(), &self.design.pod).await?;
         let print = r#"printf %s "${BAO_ADDR:-${VAULT_ADDR:-https://127.0.0.1:8200}}""#;
         let address = word(&with_ports(&shell.run(print, clock).await?.0, &ports));

@@ -42,7 +42,8 @@ impl<C: Clock + 'static> Kube<C> {
         live: &StatefulSet,
         rollout: Rollout<'_>,
     ) -> Result<Vec<Growth>, PortError> {
-        let (workload, mut growths) = (rollout.workload, Vec::new());
+        let workload = rollout.workload;
+        let mut growths = Vec::new();
         let pods = self.pods(Freshness::Watched).await?;
         for server in workload.outdated() {
             let pod = server.pod.name.clone();

@@ -112,7 +112,8 @@ impl Shell {
                 ));
             }
         }
-        let (text, code) = (String::from_utf8_lossy(&self.received), self.exit_code());
+        let text = String::from_utf8_lossy(&self.received);
+        let code = self.exit_code();
         let end = text.rfind(if code.is_some() { END } else { "\n" });
         Ok((text[..end.unwrap_or(0)].to_owned(), code))
     }

@@ -112,7 +112,8 @@ impl<C: Clock + 'static> RealVolumes<'_, C> {
 
     /// Tests a path in the running server, if that has the same volume there.
     async fn ask(&self, test: &str, path: &str) -> Option<bool> {
-        let (spec, volume) = (self.running.spec.as_ref()?, self.selection.volume_of(path)?);
+        let spec = self.running.spec.as_ref()?;
+        let volume = self.selection.volume_of(path)?;
         let place = |container: &Container| {
             let mount = container
                 .volume_mounts

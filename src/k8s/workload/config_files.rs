@@ -33,7 +33,8 @@ impl<C: Clock + 'static> Kube<C> {
         };
         self.is_ours(&found, &what, cluster)?;
         let missing = |field: &str| PortError::other(format!("{what} has no {field}"));
-        let (uid, version) = (found.uid(), found.resource_version());
+        let uid = found.uid();
+        let version = found.resource_version();
         Ok(Some(ConfigFile {
             name: name.to_owned(),
             uid: sanitized(&uid.ok_or_else(|| missing("uid"))?, LONGEST),

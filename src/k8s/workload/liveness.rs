@@ -47,10 +47,8 @@ pub(crate) fn silence_limit(server: &Container) -> Option<Duration> {
         .as_ref()
         .filter(|it| it.tcp_socket.is_none())?;
     let value = |field: Option<i32>, default| u64::from(field.unwrap_or(default).unsigned_abs());
-    let (period, timeout) = (
-        value(probe.period_seconds, 10),
-        value(probe.timeout_seconds, 1),
-    );
+    let period = value(probe.period_seconds, 10);
+    let timeout = value(probe.timeout_seconds, 1);
     let retries = value(probe.failure_threshold, 3).saturating_sub(1);
     Some(Duration::from_secs(retries * period.max(timeout) + timeout))
 }

@@ -158,7 +158,8 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
     }
 
     async fn evict(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError> {
-        let (namespace, name) = (&self.reference.namespace, pod.name.as_str());
+        let namespace = &self.reference.namespace;
+        let name = pod.name.as_str();
         let what = format!("pod {name}");
         let path = core_path(namespace, "pods", name);
         // Check the UID first: an eviction that is rejected for its UID still consumes the

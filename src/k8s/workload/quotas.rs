@@ -173,7 +173,8 @@ fn effective(
     let include = |sum: &mut Amounts, container: &Container| {
         add(sum, container.resources.iter().filter_map(select).flatten())
     };
-    let (mut sum, mut during_init) = (Amounts::new(), Vec::new());
+    let mut sum = Amounts::new();
+    let mut during_init = Vec::new();
     for container in spec.init_containers.iter().flatten() {
         let mut running = sum.clone();
         include(&mut running, container)?;

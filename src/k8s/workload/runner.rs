@@ -36,15 +36,14 @@ const WIDTH: usize = 600;
 impl<C: Clock + 'static> Kube<C> {
     /// What cannot be read is left out.
     pub(crate) async fn runner(&self) -> Runner {
-        let (timers, jobs, all) = (
-            self.api::<CronJob>(),
-            self.api::<Job>(),
-            ListParams::default(),
-        );
+        let timers = self.api::<CronJob>();
+        let jobs = self.api::<Job>();
+        let all = ListParams::default();
         let (timers, jobs) = futures::join!(timers.list(&all), jobs.list(&all));
         let timers = timers.map_or_else(|_| Vec::new(), |it| it.items);
         let mut jobs = jobs.map_or_else(|_| Vec::new(), |it| it.items);
-        let (own, namespace) = (Some(&self.reference.name), &self.reference.namespace);
+        let own = Some(&self.reference.name);
+        let namespace = &self.reference.namespace;
         let of_timer =
             |it: &CronJob| cluster_of(it.spec.as_ref()?.job_template.spec.as_ref()?, namespace);
         let of_job = |it: &Job| cluster_of(it.spec.as_ref()?, namespace);

@@ -44,7 +44,8 @@ impl ColourParts {
         cluster: &Cluster,
         blue: &Revision,
     ) -> Option<Result<String, GreenError>> {
-        let (text, name) = (&self.blue_config.as_ref()?.text, &cluster.reference.name);
+        let text = &self.blue_config.as_ref()?.text;
+        let name = &cluster.reference.name;
         Some(green::config_for(cluster.operator, text, name, blue))
     }
 

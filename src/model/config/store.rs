@@ -83,7 +83,8 @@ impl Store {
 
 /// The relative path from one directory to another.
 pub(crate) fn relative_path(from: &str, to: &str) -> String {
-    let (from, to) = (components(from), components(to));
+    let from = components(from);
+    let to = components(to);
     let shared = to.iter().zip(&from).take_while(|(a, b)| a == b).count();
     [&["."][..], &vec![".."; from.len() - shared], &to[shared..]]
         .concat()

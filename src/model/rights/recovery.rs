@@ -73,7 +73,8 @@ impl Purpose {
         if self == Self::NewVolume {
             allow_new_volumes(grants, cluster, lock, storage);
         }
-        let (role, name) = (&mut grants.roles[0], &cluster.name);
+        let role = &mut grants.roles[0];
+        let name = &cluster.name;
         role.name = format!("baoctl-{name}-{}", self.name());
         if !self.is_repair() {
             return;

@@ -61,10 +61,8 @@ mod tests {
     #[test]
     fn each_pod_gets_its_own_flags_once() {
         let clients = PodClients::default();
-        let (certificate_file, server_name) = (
-            Some("/tls/a b.crt".to_owned()),
-            Some("prod-0.prod-internal".to_owned()),
-        );
+        let certificate_file = Some("/tls/a b.crt".to_owned());
+        let server_name = Some("prod-0.prod-internal".to_owned());
         clients.record(
             "prod-0",
             PodClient {

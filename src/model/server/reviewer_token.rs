@@ -29,7 +29,8 @@ impl Authority {
         const END: &str = "-----ENDCERTIFICATE-----";
         let compact = |text: &str| text.split_whitespace().collect::<String>();
         if let Self::Stored(stored) = self {
-            let (stored, own) = (compact(stored), compact(own));
+            let stored = compact(stored);
+            let own = compact(own);
             let is_own = stored.split_inclusive(END).any(|it| own.contains(it));
             *self = if is_own { Self::Own } else { Self::Other };
         }

@@ -174,7 +174,8 @@ pub(crate) fn redacted_as<'t>(text: &'t str, mark: &str) -> Cow<'t, str> {
         return Cow::Borrowed(text);
     }
     found.sort_by_key(|range| range.start);
-    let (mut out, mut done) = (String::new(), 0);
+    let mut out = String::new();
+    let mut done = 0;
     for range in found {
         if range.start >= done {
             out.push_str(&text[done..range.start]);
@@ -336,7 +337,8 @@ fn named_values(text: &str) -> Vec<Range<usize>> {
 }
 
 fn named_value(text: &str, separator: usize) -> Option<Range<usize>> {
-    let (before, after) = (&text[..separator], &text[separator + 1..]);
+    let before = &text[..separator];
+    let after = &text[separator + 1..];
     let label = without_color(before).trim_end_matches(BLANKS);
     let name = label.trim_end_matches(['"', '\'', '\\']);
     // The response of `sys/init` lists the unseal keys under the name `keys`.

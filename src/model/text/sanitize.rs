@@ -35,7 +35,8 @@ pub(crate) fn without_escapes(text: &str) -> String {
 
 /// Returns the byte ranges of `text` that are not part of an escape sequence.
 pub(crate) fn between_escapes(text: &str) -> Vec<std::ops::Range<usize>> {
-    let (mut parts, mut start) = (Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut start = 0;
     for (at, _) in text.match_indices('\u{1b}') {
         let after = &text[at + 1..];
         let rest = if let Some(code) = after.strip_prefix('[') {

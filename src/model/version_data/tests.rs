@@ -52,7 +52,8 @@ fn a_file_adds_facts_and_cannot_remove_any() {
          inmem], source: s }]\nadvisories: [{ ids: [GHSA-h8fh-pmch-cjww, NEW], fixedIn: [2.7.1], \
          source: s }]",
     );
-    let (from, to) = (v("2.6.2"), v("2.7.2"));
+    let from = v("2.6.2");
+    let to = v("2.7.2");
     assert!(data.is_irreversible(&from, &to));
     assert!(data.bad_pair(&v("2.5.5"), &from).is_some());
     assert_eq!(

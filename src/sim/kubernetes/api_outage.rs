@@ -32,7 +32,8 @@ impl Kubernetes {
     /// The 403 response of an API server that has not loaded its RBAC rules yet
     /// (`docs/facts/kubernetes.md` K31).
     pub fn forbid(request: &Request<Bytes>, caller: &Caller, now: SimTime) -> Handled {
-        let (user, path) = (&caller.user, request.uri().path());
+        let user = &caller.user;
+        let path = request.uri().path();
         let text = format!(
             "forbidden: User {user:?} cannot {} path {path:?}",
             request.method()

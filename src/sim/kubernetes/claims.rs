@@ -101,7 +101,8 @@ impl Kubernetes {
         let Some(pod) = self.pods.get(uid) else {
             return false;
         };
-        let (name, set) = (pod.key.name.clone(), self.sets.get(&pod.set).cloned());
+        let name = pod.key.name.clone();
+        let set = self.sets.get(&pod.set).cloned();
         let namespace = pod.key.namespace.clone();
         let Some(set) = set else { return false };
         let going = set.volumes.iter().any(|volume| {

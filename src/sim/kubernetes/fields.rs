@@ -277,7 +277,8 @@ impl Difference {
                     _ => format!("v:{item}"),
                 };
                 let names = |items: &[Value]| items.iter().map(name).collect::<Vec<String>>();
-                let (before, after) = (names(was), names(is));
+                let before = names(was);
+                let after = names(is);
                 for (item, key) in is.iter().zip(&after) {
                     let place = before.iter().position(|known| known == key);
                     let inner = Self::of(place.map(|at| &was[at]), Some(item), "", shape);

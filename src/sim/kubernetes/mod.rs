@@ -308,7 +308,8 @@ impl Kubernetes {
 
     /// Generates a UID from the simulation's seeded random number generator.
     fn uid(&mut self) -> String {
-        let (high, low) = (self.rng.number(), self.rng.number());
+        let high = self.rng.number();
+        let low = self.rng.number();
         format!(
             "{:08x}-{:04x}-4{:03x}-a{:03x}-{:012x}",
             high >> 32,

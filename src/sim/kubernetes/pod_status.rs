@@ -37,10 +37,8 @@ impl Kubernetes {
         let status = status(pod);
         let node = pod.scheduled_at.map(|_| json!(NODE));
         #[cfg(test)]
-        let (status, node) = (
-            self.with_obstacle(uid, status),
-            node.map(|shared| self.node_of(&key.name).map_or(shared, Value::from)),
-        );
+        let status = self.with_obstacle(uid, status);
+        let node = node.map(|shared| self.node_of(&key.name).map_or(shared, Value::from));
         let node = node.filter(|node| object.value["spec"]["nodeName"] != *node);
         if node.is_some() || object.value["status"] != status {
             let mut value = object.value.clone();

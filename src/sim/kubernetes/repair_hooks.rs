@@ -20,10 +20,8 @@ impl Kubernetes {
 
     /// Starts a pod that a client has created for a StatefulSet. Returns `None` for any other pod.
     pub(in crate::sim) fn create_member(&mut self, pod: &Value) -> Option<()> {
-        let (owner, labels) = (
-            &pod["metadata"]["ownerReferences"][0],
-            &pod["metadata"]["labels"],
-        );
+        let owner = &pod["metadata"]["ownerReferences"][0];
+        let labels = &pod["metadata"]["labels"];
         let set = self
             .sets
             .values()

@@ -28,7 +28,8 @@ mod tests {
 
     #[test]
     fn revision_names_are_equal_only_for_equal_templates() {
-        let (a, b) = (json!({ "image": "1" }), json!({ "image": "2" }));
+        let a = json!({ "image": "1" });
+        let b = json!({ "image": "2" });
         assert_eq!(name("prod", &a), name("prod", &a.clone()));
         assert_ne!(name("prod", &a), name("prod", &b));
     }

@@ -329,7 +329,8 @@ impl Kubernetes {
 
     /// The claim that uses the directory or disk of this volume, possibly through another volume.
     pub(in crate::sim) fn user_of_source(&self, volume: &str) -> Option<&str> {
-        let (storage, wanted) = (self.storage.as_ref()?, source(self.volume(volume)?));
+        let storage = self.storage.as_ref()?;
+        let wanted = source(self.volume(volume)?);
         let claims = self.objects(Kind::PersistentVolumeClaim, &storage.namespace);
         claims
             .map(|it| it.0)

@@ -82,7 +82,8 @@ impl Kubernetes {
         let Some((state, ends)) = pod.ending else {
             return;
         };
-        let (name, key) = (pod.key.name.clone(), pod.key.clone());
+        let name = pod.key.name.clone();
+        let key = pod.key.clone();
         let running = pod.stage == Stage::Running && pod.exit_code.is_none();
         match state {
             Ending::Asked if !running => self.ended(uid, ends, pod.exit_code),

@@ -144,7 +144,8 @@ impl Client<'_> {
     }
 
     fn resource_path(&self, sub: &str) -> String {
-        let (namespace, name) = (&self.key.namespace, &self.key.name);
+        let namespace = &self.key.namespace;
+        let name = &self.key.name;
         let api = self.key.kind.api_version();
         format!("/apis/{api}/namespaces/{namespace}/openbaoclusters/{name}{sub}")
     }

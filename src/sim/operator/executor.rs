@@ -30,7 +30,8 @@ impl Executor<'_> {
     /// The Job's key (P29). The name is always the same for a given pod, so the operator can
     /// mistake an old Job's result for a new one.
     pub(super) fn key(&self) -> Key {
-        let (cluster, pod) = (self.cluster, self.pod);
+        let cluster = self.cluster;
+        let pod = self.pod;
         let readable: String = format!("upgrade-{cluster}-{STEP_DOWN}")
             .to_lowercase()
             .replace('_', "-")

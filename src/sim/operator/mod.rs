@@ -157,7 +157,8 @@ impl Operator {
                 now,
                 told: &mut self.told,
             };
-            let (shape, rng) = (&self.shape, &mut self.rng);
+            let shape = &self.shape;
+            let rng = &mut self.rng;
             self.status.advance(&mut client, servers.active_pod(), rng);
             self.workload.advance(&mut client, shape, servers);
             self.rolling.advance(&mut client, shape, servers, rng);

@@ -57,11 +57,9 @@ impl Step<'_, '_> {
             let text = self.pass.text(&format!("blueGreen/{name}"));
             text.unwrap_or_default().to_owned()
         };
-        let (phase, blue, green) = (
-            field("phase"),
-            field("blueRevision"),
-            field("greenRevision"),
-        );
+        let phase = field("phase");
+        let blue = field("blueRevision");
+        let green = field("greenRevision");
         let is_rollback_requested = self.resource.pointer(FORCE_ROLLBACK) == Some(&json!("true"));
         match phase.as_str() {
             _ if blue.is_empty() => {

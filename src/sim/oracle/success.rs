@@ -14,7 +14,8 @@ impl Oracle {
         self.check("S19");
         let others = view.older_voters(&self.tag);
         if !others.is_empty() {
-            let (others, target) = (others.join(", "), &self.target);
+            let others = others.join(", ");
+            let target = &self.target;
             let text = format!("baoctl exited with code 0, but {others} do not run {target}");
             self.violated("S19", now, text);
         }

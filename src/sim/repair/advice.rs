@@ -73,7 +73,8 @@ impl World {
         } else if has(command, &["rm"]) {
             let pod = PODS.into_iter().find(|pod| has(command, &[pod]))?;
             let inner = command.splitn(2, |it| it == "--").nth(1)?;
-            let (before, after) = (self.servers.files(pod), self.try_exec(pod, inner)?.files);
+            let before = self.servers.files(pod);
+            let after = self.try_exec(pod, inner)?.files;
             let mut live = ["vault.db", "raft/raft.db"].into_iter();
             live.any(|it| before.get(it) != after.get(it))
                 .then_some(pod)

@@ -195,10 +195,8 @@ impl World {
     }
 
     pub(crate) fn scale(&mut self, replicas: usize) {
-        let (set, patch) = (
-            key(Kind::StatefulSet, "prod"),
-            json!({ "spec": { "replicas": replicas } }),
-        );
+        let set = key(Kind::StatefulSet, "prod");
+        let patch = json!({ "spec": { "replicas": replicas } });
         assert!(self.kubernetes.edit(&set, patch, "kubectl", self.now));
     }
 

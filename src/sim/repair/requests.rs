@@ -204,7 +204,8 @@ impl World {
                 .then(|| format!("{}-{pod}", command.get(4).map_or("exec", String::as_str)));
         }
         write_effect::is_write(request).then_some(())?;
-        let (path, object) = (request.uri().path(), body(request));
+        let path = request.uri().path();
+        let object = body(request);
         if let Some(server) = Kubernetes::server_of(&object) {
             let operation = object["spec"]["containers"][0]["command"][4].as_str()?;
             return Some(format!("{operation}-{server}"));

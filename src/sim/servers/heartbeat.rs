@@ -59,7 +59,8 @@ impl Servers {
             return;
         }
         if self.linked(node, active) && !self.nodes[node].ending {
-            let (index, term) = (self.volume(node).committed, self.volume(node).term);
+            let index = self.volume(node).committed;
+            let term = self.volume(node).term;
             let release = self.nodes[node].release;
             let pod = self.nodes[node].pod.clone();
             let echo = Echo {

@@ -24,7 +24,8 @@ impl Servers {
         };
         let members = list.members.iter().map(|member| {
             let suffrage = if member.voter { "Voter" } else { "Nonvoter" };
-            let (id, address) = (&member.id, self.shape.raft(&member.id));
+            let id = &member.id;
+            let address = self.shape.raft(&member.id);
             format!("{{Suffrage:{suffrage} ID:{id} Address:{address}}}")
         });
         let members: Vec<String> = members.collect();
@@ -46,7 +47,8 @@ impl Servers {
         if !volume.log.is_permanent_non_voter(id, u64::MAX) {
             return Change::Refused("server is not a non-voter".to_owned());
         }
-        let (id, listed) = (id.to_owned(), false);
+        let id = id.to_owned();
+        let listed = false;
         let (term, index) = self.commit(node, Entry::NonVoter { id, listed }, at);
         Change::Stored(term, index)
     }
@@ -65,7 +67,8 @@ impl Servers {
         if volume.log.is_permanent_non_voter(id, u64::MAX) {
             return Change::Refused("server is already a non-voter".to_owned());
         }
-        let (id, listed) = (id.to_owned(), true);
+        let id = id.to_owned();
+        let listed = true;
         let (term, index) = self.commit(node, Entry::NonVoter { id, listed }, at);
         Change::Stored(term, index)
     }

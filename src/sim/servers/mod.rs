@@ -298,7 +298,8 @@ impl Servers {
 
     /// Returns a random duration in a range of milliseconds.
     fn span(&mut self, (least, most): (u64, u64)) -> Duration {
-        let (least, most) = (Duration::from_millis(least), Duration::from_millis(most));
+        let least = Duration::from_millis(least);
+        let most = Duration::from_millis(most);
         self.rng.between(least, most)
     }
 
@@ -344,7 +345,8 @@ impl Servers {
     /// A new UUID-like identity.
     fn identity(&mut self) -> String {
         self.identities += 1;
-        let (high, low) = (self.rng.number(), self.rng.number());
+        let high = self.rng.number();
+        let low = self.rng.number();
         format!(
             "{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
             high >> 32,

@@ -136,7 +136,8 @@ impl Servers {
 
     /// Copies the leader's whole log to a follower.
     pub(super) fn copy(&mut self, leader: usize, node: usize) {
-        let (from, to) = (self.nodes[leader].volume, self.nodes[node].volume);
+        let from = self.nodes[leader].volume;
+        let to = self.nodes[node].volume;
         let Ok([from, to]) = self.volumes.get_disjoint_mut([from, to]) else {
             return;
         };

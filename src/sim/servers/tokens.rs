@@ -240,7 +240,8 @@ impl Servers {
 
     /// Handles `auth/token/renew-self`, which commits one Raft entry.
     pub(super) fn renew(&mut self, node: usize, token: &Token, at: SimTime) -> Outcome {
-        let (id, expires) = (token.id.clone(), at + token.ttl);
+        let id = token.id.clone();
+        let expires = at + token.ttl;
         let (term, index) = self.commit(node, Entry::Renewed { id, expires }, at);
         let auth = self.auth(token);
         Outcome::Commit {

@@ -107,7 +107,9 @@ impl Servers {
             .map(|pod| self.held_by(pod, &log))
             .collect();
         let committed = volume.map_or(0, |volume| volume.committed);
-        let (mut all, mut lost, mut thin) = (0, 0, 0);
+        let mut all = 0;
+        let mut lost = 0;
+        let mut thin = 0;
         for run in &self.traffic.acknowledged {
             let count = run.last - run.first + 1;
             let kept = if log.has(run.term, run.first) {

@@ -151,7 +151,8 @@ mod tests {
             ))),
         ];
         for document in documents {
-            let (mut text, mut lines) = (Vec::new(), Vec::new());
+            let mut text = Vec::new();
+            let mut lines = Vec::new();
             json(&mut text, &document).expect("written");
             yaml(&mut lines, &document).expect("written");
             let lines = String::from_utf8(lines).expect("UTF-8");

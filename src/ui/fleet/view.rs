@@ -62,7 +62,8 @@ impl FleetView {
         if !self.screen.shows_progress() {
             return Ok(());
         }
-        let (look, is_live) = (self.screen.err, self.screen.is_live());
+        let look = self.screen.err;
+        let is_live = self.screen.is_live();
         let line = self.take(&event.kind).map(|(tone, text)| {
             let form = if is_live {
                 "%H:%M:%SZ "

@@ -180,7 +180,8 @@ fn rotate(
     publish: impl Fn(&str) + Send + Sync + 'static,
 ) -> String {
     let (new, ca) = mock_api::tls();
-    let (published, dials) = (Once::new(), AtomicUsize::new(0));
+    let published = Once::new();
+    let dials = AtomicUsize::new(0);
     let listeners = move |pod: &str| {
         published.call_once(|| publish(&ca));
         match pod {

@@ -122,7 +122,8 @@ async fn logged_in(script: &Script, clock: &StoppedClock) -> Client {
 
 #[tokio::test]
 async fn a_login_is_repeated_at_two_thirds_of_the_token_ttl() {
-    let (script, clock) = (Script::default(), StoppedClock::default());
+    let script = Script::default();
+    let clock = StoppedClock::default();
     let client = logged_in(&script, &clock).await;
     clock.advance(Duration::from_secs(599));
     script.then([answer(204, "")]);
@@ -141,7 +142,8 @@ async fn a_login_is_repeated_at_two_thirds_of_the_token_ttl() {
 
 #[tokio::test]
 async fn after_a_failed_relogin_the_old_token_is_used_until_it_expires() {
-    let (script, clock) = (Script::default(), StoppedClock::default());
+    let script = Script::default();
+    let clock = StoppedClock::default();
     let client = logged_in(&script, &clock).await;
     clock.advance(Duration::from_secs(600));
     script.then([errors(500, "local node not active"), answer(204, "")]);
@@ -154,7 +156,8 @@ async fn after_a_failed_relogin_the_old_token_is_used_until_it_expires() {
 
 #[tokio::test]
 async fn an_expired_token_triggers_at_most_one_login_per_minute() {
-    let (script, clock) = (Script::default(), StoppedClock::default());
+    let script = Script::default();
+    let clock = StoppedClock::default();
     let client = logged_in(&script, &clock).await;
     let denied = || errors(403, "permission denied");
     script.then([denied(), denied(), recorded("2.7.2", "jwt-login"), denied()]);
@@ -175,7 +178,8 @@ async fn an_expired_token_triggers_at_most_one_login_per_minute() {
 
 #[tokio::test]
 async fn a_token_that_lacks_the_capability_is_kept() {
-    let (script, clock) = (Script::default(), StoppedClock::default());
+    let script = Script::default();
+    let clock = StoppedClock::default();
     let client = logged_in(&script, &clock).await;
     script.then(denied());
     let error = client.step_down(&pod(0)).await.expect_err("denied");
@@ -185,7 +189,8 @@ async fn a_token_that_lacks_the_capability_is_kept() {
 
 #[tokio::test]
 async fn a_token_that_may_not_revoke_itself_stays_in_use() {
-    let (script, clock) = (Script::default(), StoppedClock::default());
+    let script = Script::default();
+    let clock = StoppedClock::default();
     let client = logged_in(&script, &clock).await;
     script.then([errors(403, "permission denied"), answer(204, "")]);
     client.revoke().await;
@@ -278,7 +283,8 @@ async fn a_probe_write_falls_back_to_response_wrapping_if_token_renewal_is_refus
         vec![denied(), alive()],
     ];
     for refused in renewals {
-        let (script, clock) = (Script::default(), StoppedClock::default());
+        let script = Script::default();
+        let clock = StoppedClock::default();
         let client = logged_in(&script, &clock).await;
         let sent = refused.len();
         script.then(refused);
@@ -298,7 +304,8 @@ async fn a_probe_write_falls_back_to_response_wrapping_if_token_renewal_is_refus
         client.touch(&pod(0)).await.expect("an entry");
         assert_eq!(script.seen().len(), 1);
     }
-    let (script, clock) = (Script::default(), StoppedClock::default());
+    let script = Script::default();
+    let clock = StoppedClock::default();
     let client = logged_in(&script, &clock).await;
     script.then([denied(), alive(), denied(), alive()]);
     script.then([answer(200, r#"{"wrap_info":{"ttl":1}}"#)]);
@@ -413,7 +420,8 @@ async fn a_token_that_is_about_to_expire_is_renewed_if_it_can_be() {
 
 #[tokio::test]
 async fn a_token_file_is_read_again_after_a_denial() {
-    let (script, scratch) = (Script::default(), Scratch::new("token-file"));
+    let script = Script::default();
+    let scratch = Scratch::new("token-file");
     let file = scratch.0.join("token");
     std::fs::write(&file, "old").expect("written");
     let source = TokenSource::File {

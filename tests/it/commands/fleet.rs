@@ -205,10 +205,8 @@ fn a_bad_file_is_refused_before_the_kubeconfig_is_read() {
 
 #[test]
 fn a_cluster_that_a_selector_and_a_name_both_match_is_an_error() {
-    let (scratch, server) = (
-        Scratch::new("fleet-twice"),
-        Server::start("fleet-twice", "name: x\nto: 2.6.3\n"),
-    );
+    let scratch = Scratch::new("fleet-twice");
+    let server = Server::start("fleet-twice", "name: x\nto: 2.6.3\n");
     let fleet = file(
         &scratch,
         "- { name: one, clusters: [{ namespace: vault, name: prod }] }\n- { name: two, clusters: \
@@ -224,10 +222,8 @@ fn a_cluster_that_a_selector_and_a_name_both_match_is_an_error() {
 
 #[test]
 fn the_manifests_have_an_indexed_job_and_a_resolved_file_for_each_wave() {
-    let (scratch, server) = (
-        Scratch::new("fleet-jobs"),
-        Server::start("fleet-jobs", "name: x\nto: 2.6.3\n"),
-    );
+    let scratch = Scratch::new("fleet-jobs");
+    let server = Server::start("fleet-jobs", "name: x\nto: 2.6.3\n");
     let fleet = file(
         &scratch,
         "- { name: one, clusters: [{ selector: '!absent' }] }\n- { name: two, parallelism: 2, \
@@ -412,7 +408,8 @@ fn a_token_from_a_file_does_not_go_to_the_matches_of_a_selector() {
 
 #[test]
 fn the_snapshots_of_a_fleet_stay_out_of_a_git_work_tree() {
-    let (tree, state) = (Scratch::new("fleet-tree"), Scratch::new("fleet-state"));
+    let tree = Scratch::new("fleet-tree");
+    let state = Scratch::new("fleet-state");
     let server = Server::start("fleet-tree", "name: x\nto: 2.6.3\n");
     fs::create_dir(tree.0.join(".git")).expect("created");
     let fleet = file(
@@ -540,10 +537,8 @@ fn the_plan_shows_an_unfinished_run_and_blocks_a_rollback() {
         });
         let patch = json!({ "metadata": { "annotations": { "baoctl.openbao.org/run": record.to_string() } } });
         {
-            let (mut world, key) = (
-                server.world(),
-                Key::new(Kind::OpenBaoCluster, "vault", "prod"),
-            );
+            let mut world = server.world();
+            let key = Key::new(Kind::OpenBaoCluster, "vault", "prod");
             let now = world.now();
             assert!(world.kubernetes.edit(&key, patch, "test", now));
         }
@@ -721,7 +716,8 @@ fn a_job_that_fails_after_an_event_prints_the_stream_header_only_once() {
 #[ignore = "long"]
 fn each_failed_cluster_shows_its_evidence_and_next_steps() {
     let scratch = Scratch::new("fleet-evidence");
-    let (fleet, junit) = (file(&scratch, TWO_WAVES), scratch.0.join("junit.xml"));
+    let fleet = file(&scratch, TWO_WAVES);
+    let junit = scratch.0.join("junit.xml");
     let line = format!("rehearse fleet {fleet} --fail b/two --fail b/three");
     let lines = stream(&baoctl(&format!("{line} -o ndjson")));
     let failures = &lines.last().expect("a result")["result"]["failures"];

@@ -42,7 +42,8 @@ pub(crate) fn assert_fails(output: &Output, code: i32, message: &str) {
 
 #[test]
 fn every_certificate_of_a_ca_bundle_is_trusted_in_every_encoding() {
-    let (first, second) = (authority().pem(), authority().pem());
+    let first = authority().pem();
+    let second = authority().pem();
     let trust = |bundle: &[u8]| format!("{:?}", Trust::from_pem(bundle).expect("a bundle"));
     assert!(trust(&[first.as_bytes(), second.as_bytes()].concat()).contains("2 roots"));
     for (first, second) in encodings(&first).into_iter().zip(encodings(&second)) {

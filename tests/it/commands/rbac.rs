@@ -257,10 +257,8 @@ fn a_migration_may_hold_the_rollout_and_only_reads_from_openbao() {
 fn pause_fails_if_the_role_cannot_hold_the_rollout() {
     let scenario = "name: x\nto: 2.6.2\ncluster: { version: 2.6.2, strategy: chart }\n";
     let server = Server::start("require-hold", scenario);
-    let (key, now) = (
-        Key::new(Kind::StatefulSet, "vault", "prod"),
-        server.world().now(),
-    );
+    let key = Key::new(Kind::StatefulSet, "vault", "prod");
+    let now = server.world().now();
     let patch = json!({ "spec": { "updateStrategy": { "type": "RollingUpdate" } } });
     assert!(server.world().kubernetes.edit(&key, patch, "helm", now));
     for (flags, code) in [("", 3), ("--require-hold", 3), ("--wait", 3)] {

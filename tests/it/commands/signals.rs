@@ -83,7 +83,8 @@ fn sighup_stops_the_run_at_a_safe_point() {
 #[test]
 fn the_first_signal_cancels_a_stalled_snapshot_download() {
     let path = |kind| env::temp_dir().join(format!("baoctl-stalled-{}.{kind}", process::id()));
-    let (scenario, snapshot) = (path("yaml"), path("snap"));
+    let scenario = path("yaml");
+    let snapshot = path("snap");
     let text = "name: the leader hangs while a snapshot is taken\nto: 2.7.2\nfaults:\n- when: { \
                 event: operatorQuiet }\n  what: { freezeNode: { on: leader, for: 30m } }\n";
     fs::write(&scenario, text).expect("a file");

@@ -39,7 +39,8 @@ impl Case {
 
     fn edit(&self, kind: Kind, name: &str, patch: Value) {
         let mut world = self.server.world();
-        let (key, now) = (Key::new(kind, "vault", name), world.now());
+        let key = Key::new(kind, "vault", name);
+        let now = world.now();
         assert!(world.kubernetes.edit(&key, patch, "kubectl", now), "{name}");
     }
 
@@ -67,7 +68,8 @@ impl Case {
         let mut files = BTreeMap::new();
         let mut archive = tar::Archive::new(GzDecoder::new(file));
         for entry in archive.entries().expect("a tar archive") {
-            let (mut entry, mut text) = (entry.expect("an entry"), String::new());
+            let mut entry = entry.expect("an entry");
+            let mut text = String::new();
             entry.read_to_string(&mut text).expect("text");
             let path = entry.path().expect("a path");
             let name = path.strip_prefix("baoctl-support").expect("one directory");

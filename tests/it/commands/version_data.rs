@@ -78,10 +78,8 @@ fn status_and_list_targets_use_the_version_data_file() {
 #[test]
 fn the_version_data_file_applies_to_the_clusters_and_jobs_of_a_fleet() {
     let scratch = Scratch::new("version-data-fleet");
-    let (data, fleet) = (
-        write(&scratch, "data.yaml", DATA),
-        write(&scratch, "fleet.yaml", FLEET),
-    );
+    let data = write(&scratch, "data.yaml", DATA);
+    let fleet = write(&scratch, "fleet.yaml", FLEET);
     let output = baoctl(&format!(
         "rehearse fleet {fleet} --from 2.7.3 --version-data {data}"
     ));

@@ -70,7 +70,8 @@ impl Server {
         let runtime = runtime();
         let answers = Answers::default();
         let paths = Arc::<Mutex<Vec<String>>>::default();
-        let (given, asked) = (Arc::clone(&answers), Arc::clone(&paths));
+        let given = Arc::clone(&answers);
+        let asked = Arc::clone(&paths);
         let service = tower::service_fn(move |request: Request<Body>| {
             let answer = given.lock().expect("no panic before").pop_front();
             asked

@@ -39,7 +39,8 @@ fn a_kubeconfig_list_skips_missing_files_and_empty_values() {
     let api = api("list");
     let config = api.kubeconfig("{token: second}");
     let first = "current-context: ''\nusers: [{name: u, user: {token: first, tokenFile: ''}}]\n";
-    let (first, empty) = (api.write("first", first), api.write("empty", ""));
+    let first = api.write("first", first);
+    let empty = api.write("empty", "");
     let missing = format!("{}/missing", api.directory);
     let list = format!("{missing}::{empty}:{first}:{config}");
     assert_eq!(request(&api, &list).authorization, "Bearer first");
@@ -115,10 +116,8 @@ fn an_x509_v1_client_certificate_is_presented() {
         .to_vec();
     let version = der.windows(5).position(|bytes| bytes == [0xa0, 3, 2, 1, 2]);
     der[version.expect("version 3") + 4] = 0;
-    let (cert, key) = (
-        STANDARD.encode(pem("CERTIFICATE", &der)),
-        STANDARD.encode(key),
-    );
+    let cert = STANDARD.encode(pem("CERTIFICATE", &der));
+    let key = STANDARD.encode(key);
     let user = format!("{{client-certificate-data: {cert}, client-key-data: {key}}}");
     assert_eq!(request(&api, &api.kubeconfig(&user)).certificate, Some(der));
 }
@@ -127,7 +126,8 @@ fn an_x509_v1_client_certificate_is_presented() {
 fn an_unusable_client_key_is_reported_with_the_cause() {
     let api = api("keys");
     let config = api.kubeconfig("{client-certificate: cert, client-key: key}");
-    let ([cert, _], [_, other_key]) = (identity(&authority()), identity(&authority()));
+    let [cert, _] = identity(&authority());
+    let [_, other_key] = identity(&authority());
     api.write("cert", cert);
     let curve = [0xa0, 7, 6, 5, 0x2b, 0x81, 4, 0, 0x23];
     let p521 = [&[0x30, 0x50, 2, 1, 1, 4, 0x42][..], &[1; 66], &curve].concat();

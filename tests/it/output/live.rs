@@ -30,7 +30,8 @@ fn seen(events: &[Event], columns: usize, rows: usize) -> String {
         ..Look::default()
     };
     let mut view = LiveView::default();
-    let (mut text, mut last) = (String::new(), String::new());
+    let mut text = String::new();
+    let mut last = String::new();
     for event in events {
         let turns = matches!(
             event.event,

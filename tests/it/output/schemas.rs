@@ -72,7 +72,8 @@ fn each_json_document_matches_its_schema() {
 
 #[test]
 fn the_events_plan_and_status_of_a_run_match_their_schemas() {
-    let (lines, documents) = (schema("event.json"), schema("document.json"));
+    let lines = schema("event.json");
+    let documents = schema("document.json");
     for run in [
         "rehearse rolling --to 2.7.2 --faults all --seed 3",
         "rehearse bluegreen --to 2.7.2",

@@ -162,7 +162,8 @@ fn every_command_line_of_the_documents_is_accepted() {
         // Collect each line of a code block, and each inline code span, which may wrap across
         // lines.
         let mut fenced = false;
-        let (mut lines, mut prose) = (Vec::new(), String::new());
+        let mut lines = Vec::new();
+        let mut prose = String::new();
         for line in text.lines() {
             if line.starts_with("```") {
                 fenced = !fenced;

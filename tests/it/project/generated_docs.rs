@@ -91,7 +91,9 @@ fn the_output_page_says_what_to_do_after_every_exit_code() {
     let mut table =
         "| Code | `outcome` | Meaning | What to do |\n| --- | --- | --- | --- |\n".to_owned();
     for code in ExitCode::ALL {
-        let (number, outcome, meaning) = (code.number(), code.outcome(), cell(code.meaning()));
+        let number = code.number();
+        let outcome = code.outcome();
+        let meaning = cell(code.meaning());
         let step = next_step(code);
         let _ = writeln!(table, "| {number} | `{outcome}` | {meaning} | {step} |");
     }

@@ -87,10 +87,8 @@ fn the_image_user_and_entrypoint_match_the_example_job() {
         .find(|manifest| manifest["kind"] == "Job")
         .expect("a Job");
     let pod = &job["spec"]["template"]["spec"];
-    let (user, group) = (
-        &pod["securityContext"]["runAsUser"],
-        &pod["securityContext"]["runAsGroup"],
-    );
+    let user = &pod["securityContext"]["runAsUser"];
+    let group = &pod["securityContext"]["runAsGroup"];
     let command = &pod["containers"][0]["command"];
     for line in [
         format!("USER {user}:{group}"),

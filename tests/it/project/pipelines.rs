@@ -104,7 +104,8 @@ fn the_gitops_jobs_work_in_a_directory_that_outlives_the_pod() {
     for name in ["argo-cd-operator", "flux-operator"] {
         let job = jobs(&format!("pipelines/{name}")).pop().expect(name);
         let pod = &job["spec"]["template"]["spec"];
-        let (container, volume) = (&pod["containers"][0], &pod["volumes"][0]);
+        let container = &pod["containers"][0];
+        let volume = &pod["volumes"][0];
         assert_eq!(&volume["persistentVolumeClaim"]["claimName"], claim);
         assert_eq!(
             container["volumeMounts"][0],

@@ -196,7 +196,9 @@ async fn serve(
     let script = Arc::new(Mutex::new(script.iter().copied()));
     for number in 1.. {
         let (socket, _) = listener.accept().await.expect("a connection");
-        let (acceptor, script, seen) = (acceptor.clone(), Arc::clone(&script), Arc::clone(&seen));
+        let acceptor = acceptor.clone();
+        let script = Arc::clone(&script);
+        let seen = Arc::clone(&seen);
         tokio::spawn(async move {
             let Some(acceptor) = acceptor else {
                 return answer(socket, number, &script, &seen).await;

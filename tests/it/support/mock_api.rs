@@ -66,7 +66,8 @@ impl MockApi {
         });
         thread::spawn(move || {
             for socket in listener.incoming().flatten() {
-                let (config, script) = (Arc::clone(&config), Arc::clone(&script));
+                let config = Arc::clone(&config);
+                let script = Arc::clone(&script);
                 thread::spawn(move || serve(socket, config, &*script));
             }
         });

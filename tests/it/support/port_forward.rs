@@ -55,7 +55,8 @@ impl Pods {
         let pods = Arc::new(self);
         thread::spawn(move || {
             for socket in listener.incoming().flatten() {
-                let (pods, listeners) = (Arc::clone(&pods), Arc::clone(&listeners));
+                let pods = Arc::clone(&pods);
+                let listeners = Arc::clone(&listeners);
                 thread::spawn(move || route(socket, api, &pods, &*listeners));
             }
         });
@@ -75,7 +76,8 @@ fn route(
     let head = String::from_utf8_lossy(&head);
     let Some((path, _)) = head.split_once("/portforward") else {
         let mut upstream = TcpStream::connect(api)?;
-        let (mut from, mut to) = (socket.try_clone()?, upstream.try_clone()?);
+        let mut from = socket.try_clone()?;
+        let mut to = upstream.try_clone()?;
         thread::spawn(move || io::copy(&mut from, &mut to));
         return io::copy(&mut upstream, &mut socket).map(drop);
     };

@@ -34,7 +34,11 @@ fn base(n: u8, one_way: bool) -> Config {
 /// Named fault budgets, each of which allows at most one fault.
 fn faults() -> [(&'static str, Budget); 6] {
     let none = Budget::default();
-    let (deaths, failovers, lost, answers, races) = (1, 1, 1, 1, 1);
+    let deaths = 1;
+    let failovers = 1;
+    let lost = 1;
+    let answers = 1;
+    let races = 1;
     [
         ("nothing goes wrong", none),
         ("a node dies", Budget { deaths, ..none }),
@@ -144,7 +148,8 @@ fn blue_green_invariants_hold_in_every_reachable_state() {
             all.filter(|(name, _)| name.contains(part)).collect()
         }
     };
-    let (mut all, mut wrong) = (0, Vec::new());
+    let mut all = 0;
+    let mut wrong = Vec::new();
     for (name, config) in configs {
         let (states, holds) = explore(&name, Checked::new(config, Mutant::None));
         all += states;

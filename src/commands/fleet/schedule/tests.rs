@@ -112,7 +112,8 @@ impl Fake {
                 state: if is_own { own_job } else { JobState::Complete },
             }))
         };
-        let (fleet, (_stopper, stop)) = (self.fleet(), Stop::new());
+        let fleet = self.fleet();
+        let (_stopper, stop) = Stop::new();
         self.clock.run(async {
             let members = member::resolve(&fleet, Path::new(""), &Scope::default(), self).await?;
             let mut schedule = Schedule::new(&fleet, self, &members, &stop);
@@ -136,7 +137,8 @@ impl Fake {
 
     /// Runs the fleet, with Ctrl-C after some seconds.
     fn run(&self, interrupt: Option<u64>) -> Result<Vec<MemberState>, Error> {
-        let (fleet, file) = (self.fleet(), Path::new("fleet.yaml"));
+        let fleet = self.fleet();
+        let file = Path::new("fleet.yaml");
         let (stopper, stop) = Stop::new();
         let progress = Progress(channel().0);
         let upgrade = async {

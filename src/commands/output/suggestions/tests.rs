@@ -141,10 +141,8 @@ fn a_suggested_resume_inherits_the_start_timeout_and_step_down_method() {
 
 #[test]
 fn a_suggested_resume_inherits_only_a_non_default_step_down_timeout() {
-    let (upgrade, resume) = (
-        "baoctl upgrade rolling prod -n vault",
-        "baoctl resume prod -n vault",
-    );
+    let upgrade = "baoctl upgrade rolling prod -n vault";
+    let resume = "baoctl resume prod -n vault";
     assert_eq!(typed(upgrade).text(resume), resume);
     assert_eq!(
         typed(&format!("{upgrade} --step-down-timeout 2m")).text(resume),

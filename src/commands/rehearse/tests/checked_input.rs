@@ -126,7 +126,8 @@ fn the_record_has_the_time_of_the_checked_configuration() {
 fn patch_meanwhile(cluster: &mut Cluster, key: Key, patch: Value) {
     let old = cluster.uids();
     cluster.meanwhile = Some(Box::new(move |world| {
-        let (pods, now) = (world.kubernetes.pods(), world.now());
+        let pods = world.kubernetes.pods();
+        let now = world.now();
         pods.iter().any(|it| !old.contains(&it.uid))
             && world.kubernetes.edit(&key, patch.clone(), "helm", now)
     }));
@@ -134,7 +135,8 @@ fn patch_meanwhile(cluster: &mut Cluster, key: Key, patch: Value) {
 
 #[test]
 fn a_refused_commit_names_the_replaced_pod_and_its_revert_leaves_no_halt() {
-    let (mut cluster, timer) = (pipeline(3, ""), format!("{UPGRADE} --unattended"));
+    let mut cluster = pipeline(3, "");
+    let timer = format!("{UPGRADE} --unattended");
     let image = set_tag(&cluster, "2.6.3").replace("2.6.3", "2.7.2");
     let mut template = object(&cluster, Kind::StatefulSet, "prod")["spec"]["template"].take();
     template["spec"]["containers"][0]["image"] = json!(image);
@@ -159,7 +161,8 @@ fn a_refused_commit_names_the_replaced_pod_and_its_revert_leaves_no_halt() {
 #[test]
 fn a_run_does_not_start_if_its_pod_was_replaced_during_the_checks() {
     let mut cluster = with_faults(1, &[]);
-    let (holder, now) = ("baoctl/other/1", cluster.world.lock().now());
+    let holder = "baoctl/other/1";
+    let now = cluster.world.lock().now();
     // Another process has stopped the pod, and its Lease is about to expire.
     let lease = json!({
         "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
@@ -207,7 +210,8 @@ fn set_hook(cluster: &Cluster, has_hook: bool) {
 /// The only server has served, and now keeps crashing.
 fn crash(cluster: &Cluster) {
     let mut world = cluster.world.lock();
-    let (pod, now) = (world.kubernetes.pods().remove(0), world.now());
+    let pod = world.kubernetes.pods().remove(0);
+    let now = world.now();
     world.kubernetes.faults().crashing = [(pod.image, 1)].into();
     world.servers.kill(&pod.uid, now);
     drop(world);

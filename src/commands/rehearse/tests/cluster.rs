@@ -99,7 +99,8 @@ impl Cluster {
         }
         self.processes += 1;
         let (stopper, stop) = Stop::new();
-        let (screen, typed) = (machine(Format::Json), words.clone());
+        let screen = machine(Format::Json);
+        let typed = words.clone();
         let process = invoke(
             &self.world,
             &self.scenario,

@@ -212,7 +212,8 @@ fn repair_records_in_formats_4_and_5_parse_without_loss_and_keep_their_format() 
     let releases = ["ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8"];
     for file in releases.into_iter().flat_map(list) {
         let path = file.expect("a file").path();
-        let (name, text) = (&path.display().to_string(), fs::read_to_string(&path));
+        let name = &path.display().to_string();
+        let text = fs::read_to_string(&path);
         let stored: Value = serde_json::from_str(&text.expect(name)).expect(name);
         assert!(Repair::FORMATS.iter().any(|v| stored["v"] == *v), "{name}");
         let repair = Repair::deserialize(&stored["repair"]).expect(name);

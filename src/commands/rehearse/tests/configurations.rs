@@ -289,7 +289,8 @@ fn rendered_manifests_are_checked_without_being_applied() {
             .expect("the StatefulSet")
             .to_string()
     };
-    let (before, pods) = (object(&cluster), cluster.uids());
+    let before = object(&cluster);
+    let pods = cluster.uids();
     let config = json!({ "kind": "ConfigMap", "metadata": { "name": "prod-config" }, "data": { "extraconfig-from-values.hcl": RAFT } });
     let manifests = format!("{before}\n---\n{config}").replace("2.6.3", "2.7.2");
     let flags = "--only workload --only chart --only version --accept-one-way";

@@ -123,7 +123,8 @@ fn a_cure_that_has_failed_on_a_new_version_can_be_reverted() {
 #[test]
 fn a_revert_is_refused_once_the_new_version_has_failed_as_leader() {
     let mut cluster = pipeline(1, "");
-    let (image, now) = (set_tag(&cluster, "2.7.2"), cluster.world.lock().now());
+    let image = set_tag(&cluster, "2.7.2");
+    let now = cluster.world.lock().now();
     cluster.world.lock().servers.fail_setups(&image, now);
     restart(&cluster, "prod-0");
     cluster.wait(Duration::from_secs(90));
@@ -141,7 +142,8 @@ fn a_revert_is_refused_once_the_new_version_has_failed_as_leader() {
 #[test]
 fn a_patch_that_has_failed_as_leader_can_be_reverted() {
     let mut cluster = pipeline(1, "");
-    let (image, now) = (set_tag(&cluster, "2.6.3"), cluster.world.lock().now());
+    let image = set_tag(&cluster, "2.6.3");
+    let now = cluster.world.lock().now();
     cluster.world.lock().servers.fail_setups(&image, now);
     restart(&cluster, "prod-0");
     cluster.wait(Duration::from_secs(90));
@@ -152,7 +154,8 @@ fn a_patch_that_has_failed_as_leader_can_be_reverted() {
 #[test]
 fn a_second_cure_knows_that_the_new_version_has_led() {
     let mut cluster = pipeline(1, "");
-    let (image, now) = (set_tag(&cluster, "2.7.2"), cluster.world.lock().now());
+    let image = set_tag(&cluster, "2.7.2");
+    let now = cluster.world.lock().now();
     cluster.world.lock().servers.fail_setups(&image, now);
     restart(&cluster, "prod-0");
     cluster.wait(Duration::from_secs(90));
@@ -294,7 +297,8 @@ fn a_cured_server_must_be_a_voter() {
 
 #[test]
 fn a_cure_and_the_rest_of_its_change_share_one_snapshot() {
-    let (mut cluster, directory) = (crashing(3, "2.6.3", &["prod-1"], ""), Scratch::new());
+    let mut cluster = crashing(3, "2.6.3", &["prod-1"], "");
+    let directory = Scratch::new();
     set_tag(&cluster, "2.7.2");
     let line = format!(
         "{UPGRADE} --accept-one-way --snapshot {}/prod.snap",
@@ -318,7 +322,8 @@ fn sweep(replicas: u32, pods: &[&str], (tag, replaced): (&str, usize), step: usi
     {
         let mut cluster = crashing(replicas, "2.7.2", pods, "");
         set_tag(&cluster, tag);
-        let (before, line) = (cluster.uids(), format!("{TIMER} --allow-downtime"));
+        let before = cluster.uids();
+        let line = format!("{TIMER} --allow-downtime");
         let earlier = cluster.world.lock().crash.writes();
         cluster.world.lock().crash.strike_at(CrashPoint {
             write: earlier + write,

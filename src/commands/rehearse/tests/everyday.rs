@@ -138,7 +138,8 @@ fn a_chart_bump_and_a_comment_restart_nothing() {
 fn status_advises_against_a_drain_only_if_more_than_labels_differ() {
     let mut cluster = installed(3, "");
     let mut world = cluster.world.lock();
-    let (now, cordon) = (world.now(), json!({ "spec": { "unschedulable": true } }));
+    let now = world.now();
+    let cordon = json!({ "spec": { "unschedulable": true } });
     world.kubernetes.spread_pods("vault");
     world
         .kubernetes
@@ -455,10 +456,8 @@ fn a_configuration_that_arrives_during_the_run_is_applied_too() {
     let text = text.as_str().expect("the file").replace("debug", "warn");
     cluster.meanwhile = Some(Box::new(move |world| {
         let pods = world.kubernetes.pods();
-        let (key, now) = (
-            Key::new(Kind::ConfigMap, "vault", "prod-config"),
-            world.now(),
-        );
+        let key = Key::new(Kind::ConfigMap, "vault", "prod-config");
+        let now = world.now();
         pods.iter().any(|it| it.ready && !old.contains(&it.uid))
             && (world.kubernetes).edit(&key, json!({ "data": { FILE: text } }), "helm", now)
     }));

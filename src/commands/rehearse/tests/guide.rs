@@ -63,10 +63,8 @@ impl Environment for &Cluster {
         _: Audience,
     ) -> Result<ExitCode, Error> {
         request.change.run.yes = true;
-        let ((_stopper, stop), events) = (
-            Stop::new(),
-            Box::new(EventTap::new(&self.world, &self.told)),
-        );
+        let (_stopper, stop) = Stop::new();
+        let events = Box::new(EventTap::new(&self.world, &self.told));
         let invocation = Invocation::new(&request, session, events, stop, Arc::default());
         Ok(Box::pin(execute(&request, session, invocation))
             .await?
@@ -150,7 +148,8 @@ fn guided_by(
     let crate::cli::Command::Guide(arguments) = &cli.command else {
         panic!("not the guide");
     };
-    let (script, (_stopper, stop)) = (Script::default(), Stop::new());
+    let script = Script::default();
+    let (_stopper, stop) = Stop::new();
     script.answers.borrow_mut().extend(answers);
     let user = User::new(Box::new(script.clone()), machine(Format::Json), stop);
     let reference = ClusterRef {

@@ -56,7 +56,8 @@ fn files(directory: &Scratch) -> usize {
 #[test]
 fn an_idle_cluster_needs_no_consent_and_gets_no_snapshot() {
     for replicas in [1, 2, 3] {
-        let (mut cluster, directory) = (pipeline(replicas, ""), Scratch::new());
+        let mut cluster = pipeline(replicas, "");
+        let directory = Scratch::new();
         let line = format!("{TIMER} --snapshot {}", directory.0.display());
         assert_eq!((restarts(&mut cluster, &line), files(&directory)), (0, 0));
         assert_eq!(cluster.result().warnings, [""; 0]);
@@ -125,10 +126,8 @@ fn a_configuration_that_the_role_cannot_compare_fails() {
 fn a_configuration_that_arrives_during_the_run_is_applied_too() {
     let mut cluster = pipeline(1, "");
     append(&cluster, DEBUG);
-    let (old, mut map) = (
-        cluster.uids(),
-        object(&cluster, Kind::ConfigMap, "prod-config")["data"].take(),
-    );
+    let old = cluster.uids();
+    let mut map = object(&cluster, Kind::ConfigMap, "prod-config")["data"].take();
     for text in map.as_object_mut().expect("files").values_mut() {
         *text = json!(format!(
             "{}\ncache_size = 1\n",
@@ -141,10 +140,8 @@ fn a_configuration_that_arrives_during_the_run_is_applied_too() {
             .pods()
             .iter()
             .any(|it| it.ready && !old.contains(&it.uid));
-        let (key, now) = (
-            Key::new(Kind::ConfigMap, "vault", "prod-config"),
-            world.now(),
-        );
+        let key = Key::new(Kind::ConfigMap, "vault", "prod-config");
+        let now = world.now();
         is_replaced
             && world
                 .kubernetes
@@ -163,7 +160,8 @@ fn with_second_commit(replicas: u32, tag: &str) -> (Cluster, Ended<ExitCode>) {
     template["spec"]["containers"][0]["image"] = json!(image);
     let old = cluster.uids();
     cluster.meanwhile = Some(Box::new(move |world| {
-        let (key, now) = (Key::new(Kind::StatefulSet, "vault", "prod"), world.now());
+        let key = Key::new(Kind::StatefulSet, "vault", "prod");
+        let now = world.now();
         let patch = json!({ "spec": { "template": template } });
         let has_new_pod = world
             .kubernetes
@@ -216,7 +214,8 @@ fn a_listener_that_would_lock_baoctl_out_is_refused() {
 
 #[test]
 fn a_pod_that_only_starts_gets_no_run() {
-    let (mut cluster, directory) = (pipeline(3, ""), Scratch::new());
+    let mut cluster = pipeline(3, "");
+    let directory = Scratch::new();
     let now = cluster.world.lock().now();
     cluster
         .world
@@ -359,7 +358,8 @@ fn half_of_a_release_is_not_rolled_out() {
 
 #[test]
 fn an_upgrade_beyond_the_limit_gets_one_snapshot_and_waits_for_consent() {
-    let (mut cluster, directory) = (pipeline(1, ""), Scratch::new());
+    let mut cluster = pipeline(1, "");
+    let directory = Scratch::new();
     commit_tag(&cluster, "2.7.2");
     let assessment = cluster.status_report(&mut None).assessment;
     assert!(assessment.problem(ProblemId::PendingIrreversible).is_some());

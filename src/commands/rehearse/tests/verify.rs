@@ -342,7 +342,8 @@ fn a_verify_failure_after_the_cutover_keeps_blue_for_a_rollback() {
 fn a_failing_verify_command_does_not_block_recovery_from_an_outage() {
     on_a_thread(|| {
         let outage = leaderless("--allow-no-snapshot");
-        let (scenario, world) = (outage.scenario.clone(), outage.world.clone());
+        let scenario = outage.scenario.clone();
+        let world = outage.world.clone();
         let executor = Executor::new(world.clone(), Pace::Max, Arc::default());
         let cluster = Cluster {
             scenario,

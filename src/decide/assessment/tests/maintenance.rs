@@ -45,10 +45,8 @@ impl Case {
         };
         let servers = (0..3).map(|ordinal| {
             let is_changed = changed.contains(&ordinal);
-            let (seal, fails) = (
-                if is_changed { "static" } else { "shamir" },
-                is_changed != is_complete,
-            );
+            let seal = if is_changed { "static" } else { "shamir" };
+            let fails = is_changed != is_complete;
             case.evidence.seal_migrations.insert(pod(ordinal), fails);
             if fails {
                 case.world.node(ordinal).health = Fact::not_read("status 500");

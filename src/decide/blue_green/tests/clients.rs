@@ -38,10 +38,8 @@ fn the_service_switches_to_green_right_after_an_unplanned_election() {
 fn the_service_switches_to_a_new_leader_before_the_standbys_report_it() {
     let mut stage = Stage::of("2.6.2");
     stage.run_until(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
-    let (blue, heir) = (
-        stage.leader().expect("a leader"),
-        stage.green.pod("prod", 1),
-    );
+    let blue = stage.leader().expect("a leader");
+    let heir = stage.green.pod("prod", 1);
     stage.lead(&heir);
     for (name, node) in &mut stage.world.observed.nodes {
         if let Fact::Known(answer) = &mut node.leader

@@ -25,7 +25,8 @@ use crate::{
 #[test]
 fn a_full_upgrade_performs_each_action_once_and_in_order() {
     let mut stage = Stage::of("2.6.2");
-    let (blue, green) = (stage.blue.clone(), stage.green.clone());
+    let blue = stage.blue.clone();
+    let green = stage.green.clone();
     let acts = stage.run_until(|_, decision| *decision == Decision::Done);
     let order = [
         "set spec.version to 2.7.2".to_owned(),
@@ -85,7 +86,8 @@ fn every_step_after_promotion_tolerates_a_failure_even_with_a_blue_standby_down(
             stage.world.observed.nodes.insert(name, silent);
         }
         stage.run_until(|stage, decision| {
-            let (voters, alive) = (stage.voters(), alive(stage));
+            let voters = stage.voters();
+            let alive = alive(stage);
             assert!(alive > quorum(voters.len()), "{down:?}: {voters:?}");
             // When the blue leader steps down, it must be the only blue voter.
             if let Decision::Act(Action::StepDown { node }) = decision {

@@ -53,7 +53,8 @@ pub(super) fn revision(version: &str) -> Revision {
 impl Stage {
     /// Three healthy blue voters on `from`, with a run that is recorded but has taken no step.
     pub(super) fn of(from: &str) -> Self {
-        let (blue, green) = (revision(from), revision("2.7.2"));
+        let blue = revision(from);
+        let green = revision("2.7.2");
         let mut world = Example::under_way(from, Order::LeaderLast);
         world.run.blue_green = Some(blue_green_run(blue.clone(), green.clone()));
         let run = world.run.clone();

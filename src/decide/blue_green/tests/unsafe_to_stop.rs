@@ -45,7 +45,8 @@ fn stopping_is_unsafe_during_a_step_down_or_if_the_service_is_unreadable_after_i
     });
     assert!(safe(&stage), "it is still to be sent");
     let mut asked = stage.clone();
-    let (now, action) = (asked.world.now, step_down.expect("a step-down"));
+    let now = asked.world.now;
+    let action = step_down.expect("a step-down");
     asked.world.history.acted(&action, now);
     assert!(!safe(&asked));
     stage.perform(&action);

@@ -198,7 +198,8 @@ pub(crate) fn causes(log: &[String]) -> impl Iterator<Item = Logged<'_>> {
     let started = log.iter().rposition(|line| line.contains(STARTED));
     let lines = log.iter().enumerate().rev();
     lines.filter_map(move |(index, line)| {
-        let (text, rest) = (line.strip_prefix(PREVIOUS).unwrap_or(line), &log[index..]);
+        let text = line.strip_prefix(PREVIOUS).unwrap_or(line);
+        let rest = &log[index..];
         if !can_be_a_failure(text) || contains_any(text, &NOT_INITIALIZED) {
             return None;
         }
@@ -406,7 +407,8 @@ mod tests {
     /// The log lines come from real servers.
     #[test]
     fn a_startup_error_is_recognized_and_quoted_with_all_of_its_lines() {
-        let (seal, plugin) = (Some(HaltCause::Seal), Some(HaltCause::Plugin));
+        let seal = Some(HaltCause::Seal);
+        let plugin = Some(HaltCause::Plugin);
         for (text, what, expected) in [
             (
                 "Error configuring seal \"awskms\": RequestError\ncaused by: dial tcp: i/o timeout",
@@ -671,10 +673,8 @@ mod tests {
             ]
             .map(line)
         };
-        let (failed, complete) = (
-            "[ERROR] core: post-unseal setup failed",
-            "[INFO]  core: post-unseal setup complete",
-        );
+        let failed = "[ERROR] core: post-unseal setup failed";
+        let complete = "[INFO]  core: post-unseal setup complete";
         let as_standby = [line(complete)];
         let mut log = [
             &attempt(failed)[..],

@@ -18,7 +18,8 @@ use crate::{
 
 #[test]
 fn every_problem_reaches_every_command_except_as_listed() {
-    let (remedy, mut passed) = (NextStep::note("the remedy"), Vec::new());
+    let remedy = NextStep::note("the remedy");
+    let mut passed = Vec::new();
     for &id in ProblemId::ALL {
         let mut case = Healthy::new();
         let mut assessment = assess(&case.world.observed, &case.survey.evidence);

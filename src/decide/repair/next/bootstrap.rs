@@ -21,7 +21,9 @@ const ATTEMPTS: usize = 12;
 
 impl Pass<'_> {
     pub(super) fn bootstrap(self, pod: &PodName) -> Decision {
-        let (repair, view, memory) = (self.repair, self.view, self.memory);
+        let repair = self.repair;
+        let view = self.view;
+        let memory = self.memory;
         let Some(health) = view.health(pod) else {
             return self.wait_for(pod);
         };
@@ -66,7 +68,8 @@ impl Pass<'_> {
     }
 
     fn initialize(self, pod: &PodName) -> Decision {
-        let (repair, act) = (self.repair, Act::Initialize(pod.clone()));
+        let repair = self.repair;
+        let act = Act::Initialize(pod.clone());
         let latecomers = temporary::latecomers(repair, self.view);
         // An interrupted initialization leaves a server that is uninitialized but refuses to be
         // initialized, so it must be emptied again.
@@ -92,7 +95,8 @@ impl Pass<'_> {
     /// only when the first is Ready. So the first temporary cluster serves only to get that pod,
     /// which then keeps the later ones from being created.
     fn restore_alone(self, pod: &PodName) -> Decision {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let decision = self.restore_on(pod);
         let can_join = |other: &PodName| {
             repair.was_never_blocked(other)
@@ -131,7 +135,8 @@ impl Pass<'_> {
     }
 
     pub(super) fn unseal(self, pod: &PodName) -> Decision {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let id = view.health(pod).and_then(|it| it.cluster_id.clone());
         match temporary::data(pod, repair, view) {
             Data::Restored if id.is_some() => store(Repair {

@@ -109,7 +109,8 @@ impl Pass<'_> {
     /// Replaces a rebuilt server that started while the template had another image. If it won an
     /// election, it would change the cluster's version.
     pub(super) fn correct_image(self) -> Option<Decision> {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let name = repair.reached().find_map(|step| match step {
             Step::Unblock { pod } | Step::Renew { pod, .. } | Step::Join { pod, .. } => {
                 pins::has_other_image(view.observed.pod(pod)?, self.set, view).then_some(pod)

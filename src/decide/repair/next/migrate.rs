@@ -161,7 +161,8 @@ impl Pass<'_> {
     }
 
     fn compare_mounts(self, pod: &PodName, migration: &Migration) -> Decision {
-        let (old, new) = (&migration.mounts, &self.view.mounts);
+        let old = &migration.mounts;
+        let new = &self.view.mounts;
         let lists = old.listed.as_ref().zip(new.listed.as_ref());
         let missing = lists.into_iter().flat_map(|(old, new)| old.difference(new));
         let failed = new

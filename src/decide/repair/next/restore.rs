@@ -74,7 +74,8 @@ impl Pass<'_> {
     /// happens if a leader fails before it has sent the snapshot to the others. Raft does not
     /// notice the difference.
     pub(super) fn diverged(self) -> Option<Vec<PodName>> {
-        let (view, marker) = (self.view, self.repair.marker.as_ref()?);
+        let view = self.view;
+        let marker = self.repair.marker.as_ref()?;
         let has_old_data = view.has_marker(&view.leader()?.pod.name)?;
         let mut pods = view.all_pods();
         // Any other server may lack the marker only because it is behind.
@@ -88,7 +89,8 @@ impl Pass<'_> {
 
     /// Returns why a restore cannot continue, if its upload did not reach the current leader.
     pub(super) fn divergence(self) -> Option<Refusal> {
-        let (pods, leader) = (self.diverged()?, &self.view.leader()?.pod.name);
+        let pods = self.diverged()?;
+        let leader = &self.view.leader()?.pod.name;
         let is_upload_ahead = self.repair.remaining().any(|it| *it == Step::Upload);
         let why = match pods[..] {
             [] if is_upload_ahead => return None,
@@ -193,7 +195,8 @@ impl Pass<'_> {
     }
 
     pub(super) fn replicate(self, index: Option<u64>, previous_cluster_id: &str) -> Decision {
-        let (view, pods) = (self.view, self.view.all_pods());
+        let view = self.view;
+        let pods = self.view.all_pods();
         let together = || self.restart_together(self.repair.advanced());
         if self.is_sealed_by_restore() {
             return together();
@@ -242,7 +245,8 @@ impl Pass<'_> {
         let is_old = |name: &PodName| old.iter().any(|it| it.pod.name == *name && !it.terminating);
         let is_up =
             |name: &&PodName| self.is_healthy(name) || is_old(name) && self.view.is_unsealed(name);
-        let (down, leader) = (names.iter().find(|name| !is_up(name)), self.view.leader());
+        let down = names.iter().find(|name| !is_up(name));
+        let leader = self.view.leader();
         if let (None, Some(leader)) = (down, leader) {
             // Start with a standby from another template, which must not win an election.
             let standbys = old.iter().filter(|it| it.pod != leader.pod);

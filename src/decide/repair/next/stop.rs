@@ -17,7 +17,8 @@ impl Pass<'_> {
     /// Checks that this server may be stopped or removed. Returns `None` if so, and otherwise the
     /// decision to wait or fail.
     fn may_disturb(self, pod: &PodName) -> Option<Decision> {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let is_ahead = |is_it: fn(&Step) -> bool| repair.remaining().any(is_it);
         let is_member = matches!(repair.goal, Goal::Member { .. });
         if is_ahead(|it| {
@@ -89,7 +90,8 @@ impl Pass<'_> {
             return files(pod, FileOperation::Discard);
         }
         // The server has joined after all, and the quorum may depend on it.
-        let (mut repair, needless) = (self.repair.clone(), steps::rejoin(pod));
+        let mut repair = self.repair.clone();
+        let needless = steps::rejoin(pod);
         while repair.step().is_some_and(|it| needless.contains(it)) {
             repair = repair.skipped();
         }

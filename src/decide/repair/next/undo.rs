@@ -97,7 +97,8 @@ impl Pass<'_> {
 
     /// Decides a step that stops `pods`, which may have the snapshot.
     fn without_skipping(self, step: &Step, pods: &[PodName]) -> Decision {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let refusal = |pod| receivers::refusal(pod, repair, self.cluster, view);
         let is_lost = |pod: &&PodName| {
             view.lost_node(pod).is_some() && !(step.renews(pod) && view.is_node_off(pod))
@@ -149,7 +150,8 @@ impl Pass<'_> {
 
     /// A server whose pod `OrderedReady` withholds, and which cannot start until its data is back.
     fn missing_blocked_server(self) -> Option<PodName> {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         cancel::may_start(repair, self.set, view).ok()?;
         let receivers = receivers::pending(repair, view);
         let volumes = repair.volumes.iter();
@@ -220,7 +222,8 @@ impl Pass<'_> {
 
     /// Ends the restart backoff of these servers where that is safe, and waits for them to start.
     pub(super) fn revive(self, names: &[PodName]) -> Decision {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let old = match self.old_pods(names) {
             Ok(old) => old,
             Err(decision) => return decision,
@@ -347,7 +350,8 @@ impl Pass<'_> {
     }
 
     pub(super) fn compare(self) -> Decision {
-        let (repair, view) = (self.repair, self.view);
+        let repair = self.repair;
+        let view = self.view;
         let Some(marker) = &repair.marker else {
             return Decision::Done;
         };

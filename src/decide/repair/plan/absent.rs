@@ -38,7 +38,8 @@ fn absent_voters_to_fence(set: &Workload, view: &View) -> BTreeSet<PodName> {
 impl Draft<'_> {
     /// Adds the volume of each absent server to the plan. `model` is a server that still runs.
     pub(super) fn fence_absent(&mut self, model: &PodName) -> Result<Fence, Refusal> {
-        let (view, set) = (self.view, self.set);
+        let view = self.view;
+        let set = self.set;
         if let Some(why) = view.inventory.claims.unknown() {
             return Err(Refusal::new(format!(
                 "cannot tell which claims hold data of this cluster: {why}"

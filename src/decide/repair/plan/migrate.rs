@@ -34,8 +34,10 @@ const THEN: &str = "Then migrate";
 
 impl<'a> Draft<'a> {
     pub(super) fn migrate(&mut self) -> Result<Vec<Step>, Refusal> {
-        let (view, release) = (self.view, self.standalone()?);
-        let (server, pod) = (release.server, &release.server.pod);
+        let view = self.view;
+        let release = self.standalone()?;
+        let server = release.server;
+        let pod = &release.server.pod;
         let running = migration::running(pod, view);
         // Only the volume shows which Raft directory is current, and a guess could start an older one.
         if view.scan.is_none()
@@ -45,7 +47,8 @@ impl<'a> Draft<'a> {
                 .iter()
                 .any(crate::model::assessment::Problem::is_locked)
         {
-            let (pod, stage) = (pod.clone(), Stage::Search);
+            let pod = pod.clone();
+            let stage = Stage::Search;
             return Ok(vec![Step::Migrate { pod, stage }]);
         }
         if running == Running::Unknown {
@@ -121,7 +124,8 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn use_store(&mut self, store: &Store) -> Result<Vec<Step>, Refusal> {
-        let (view, release) = (self.view, self.standalone()?);
+        let view = self.view;
+        let release = self.standalone()?;
         let Server { pod, next, .. } = release.server;
         let found = view.scan.as_ref().map(|it| it.find(store));
         if found == Some(None) {
@@ -174,7 +178,8 @@ impl<'a> Draft<'a> {
     }
 
     fn standalone(&self) -> Result<Release<'a>, Refusal> {
-        let (view, name) = (self.view, &self.cluster.reference);
+        let view = self.view;
+        let name = &self.cluster.reference;
         let storage = storage_type::in_use(
             &view.observed,
             view.servers.known().map_or(&[], Vec::as_slice),
@@ -267,7 +272,8 @@ impl<'a> Draft<'a> {
     }
 
     pub(super) fn migration_from(&self, server: &Server, source: &FoundStore) -> Migration {
-        let (view, pod) = (self.view, &server.pod);
+        let view = self.view;
+        let pod = &server.pod;
         let tag = self.version_of(server, source).map(|version| {
             let own = || {
                 view.health(pod)
@@ -352,10 +358,8 @@ impl<'a> Draft<'a> {
     }
 
     fn check_version(&mut self, release: Release<'_>, source: &FoundStore, migration: &Migration) {
-        let (old, next) = (
-            self.version_of(release.server, source),
-            checks::next_version(self.set, self.view),
-        );
+        let old = self.version_of(release.server, source);
+        let next = checks::next_version(self.set, self.view);
         if old.is_some() && old == next {
             return;
         }
@@ -432,7 +436,8 @@ impl<'a> Draft<'a> {
 
     /// Checks that the next pod can start, unseal and lead.
     fn check_start(&mut self, server: &Server, running: Running) {
-        let (view, pod) = (self.view, &server.pod);
+        let view = self.view;
+        let pod = &server.pod;
         let mut on_raft = server.clone();
         on_raft.next.storage = Some("raft".to_owned());
         let fault = checks::next_version(self.set, view)

@@ -25,7 +25,8 @@ impl<'a> Draft<'a> {
         running: Running,
         scan: &'a Scan,
     ) -> Result<&'a FoundStore, Refusal> {
-        let (pod, wanted) = (&server.pod, self.request.options.source.as_ref());
+        let pod = &server.pod;
+        let wanted = self.request.options.source.as_ref();
         // A container can start on a ConfigMap that Kubernetes has not refreshed yet.
         let is_reported = |it: &Store| !matches!(running, Running::On(kind) if kind != it.kind);
         let configured = server

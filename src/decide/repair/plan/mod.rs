@@ -384,7 +384,8 @@ impl Draft<'_> {
     }
 
     fn start(&mut self) -> Result<Vec<Step>, Refusal> {
-        let (view, set) = (self.view, self.set);
+        let view = self.view;
+        let set = self.set;
         let pods: Vec<PodName> = set
             .pod_names()
             .filter(|pod| view.is_withheld(pod))

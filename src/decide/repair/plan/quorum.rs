@@ -90,7 +90,8 @@ impl<'a> Draft<'a> {
         self.may_lead(survivor)?;
         self.volumes.push(checks::volume(name, view)?);
         self.check(checks::keeps_seal(name, view));
-        let (mut blocked, mut renewals) = (Vec::new(), Vec::new());
+        let mut blocked = Vec::new();
+        let mut renewals = Vec::new();
         for pod in &others {
             self.check(checks::rejoins(pod, survivor, self.set, view));
             match self.clears(pod)? {
@@ -157,7 +158,8 @@ impl<'a> Draft<'a> {
 
     /// Changes the address of the only server, for which Raft has no other way than a recovery.
     fn readdress(&mut self, leader: &Pod) -> Result<Vec<Step>, Refusal> {
-        let (view, pod) = (self.view, &leader.pod.name);
+        let view = self.view;
+        let pod = &leader.pod.name;
         self.volumes.push(checks::volume(pod, view)?);
         self.check(checks::keeps_seal(pod, view));
         self.check(checks::keeps_address(pod, view));
@@ -197,7 +199,8 @@ impl<'a> Draft<'a> {
     /// Refuses a survivor whose version can no longer become leader. Also refuses one that would
     /// make an upgrade irreversible by becoming leader, unless `--accept-data-loss` is set.
     fn may_lead(&mut self, survivor: &Pod) -> Result<(), Refusal> {
-        let (observed, name) = (&self.view.observed, &survivor.pod.name);
+        let observed = &self.view.observed;
+        let name = &survivor.pod.name;
         let Some(version) = image_version::of_pod(survivor, observed) else {
             return Ok(());
         };

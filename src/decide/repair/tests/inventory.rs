@@ -113,7 +113,8 @@ fn an_absent_voter_is_not_emptied_if_it_would_initialize_itself() {
     assert!(decide(&case).contains("Unblock"), "{}", decide(&case));
     // No other check reads this from the survivor, which is the only server after a scale-down to one.
     case.servers[2].next.initializes_itself = true;
-    let (planned, decided) = (case.refusal(), decide(&case));
+    let planned = case.refusal();
+    let decided = decide(&case);
     case.world.voters_mut().update_revision = "next".to_owned();
     let resumed = format!("{:?}", case.plan(Some(&repair)));
     for text in [planned, decided, resumed] {
@@ -422,7 +423,8 @@ fn a_scale_up_is_not_suggested_while_the_only_server_is_sealed() {
 
 #[test]
 fn a_recovery_does_not_wait_for_new_nodes_if_the_old_volumes_are_tied_to_the_dead_ones() {
-    let (no_node, no_claim) = ("0/3 nodes are available", "persistentvolumeclaim not found");
+    let no_node = "0/3 nodes are available";
+    let no_claim = "persistentvolumeclaim not found";
     for (reach, why, waited, recovers) in [
         (Reach::OneNode, no_node, 0, true),
         (Reach::OneNode, no_claim, 0, false),

@@ -175,7 +175,8 @@ fn parse(output: &[u8]) -> Result<Credential, String> {
     let present = |field: Option<String>| field.filter(|text| !text.is_empty());
     let pem = |field| present(field).map(|text| input::normalize_pem(text.as_bytes()));
     let invalid = |error| format!("returned an unusable credential: {error}");
-    let (certificate, key) = (status.client_certificate_data, status.client_key_data);
+    let certificate = status.client_certificate_data;
+    let key = status.client_key_data;
     let header = present(status.token).map(|token| bearer(&token));
     let credential = Credential {
         authorization: header.transpose().map_err(invalid)?,

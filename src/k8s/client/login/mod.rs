@@ -147,8 +147,8 @@ impl State {
         let pool = match previous {
             Some(previous) if previous.credential.has_identity_of(&credential) => previous.pool(),
             _ => {
-                let (connector, identity) =
-                    (Arc::clone(&self.connector), credential.identity.clone());
+                let connector = Arc::clone(&self.connector);
+                let identity = credential.identity.clone();
                 Arc::new(RenewingPool::new(move || connector.pool(identity.clone())))
             }
         };

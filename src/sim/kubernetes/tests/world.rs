@@ -172,7 +172,8 @@ impl Shared {
     pub(super) fn client(&self, caller: Caller) -> Client {
         let shared = self.clone();
         let service = tower::service_fn(move |request: Request<Body>| {
-            let (shared, caller) = (shared.clone(), caller.clone());
+            let shared = shared.clone();
+            let caller = caller.clone();
             async move {
                 let (parts, body) = request.into_parts();
                 let bytes = body.collect().await?.to_bytes();

@@ -129,7 +129,8 @@ fn an_image_without_a_digest_is_rejected_only_if_verification_is_enforced() {
             bench.annotation("resolved-main-image"),
             pinned(&image("2.6.2"))
         );
-        let (tag, strategy) = (image("2.6.3"), json!({}));
+        let tag = image("2.6.3");
+        let strategy = json!({});
         assert_eq!(bench.set_image(&tag, &strategy).is_ok(), accepts_tag);
         assert_eq!(bench.set_image(&pinned(&tag), &strategy), Ok(()));
     }

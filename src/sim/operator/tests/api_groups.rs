@@ -60,7 +60,8 @@ fn operator_version_and_migration_stage_determine_api_groups_and_statefulset_own
             exists,
             "{fields}"
         );
-        let (owner, set) = (bench.get(owner).1, bench.set());
+        let owner = bench.get(owner).1;
+        let set = bench.set();
         let reference = &set["metadata"]["ownerReferences"][0];
         assert_eq!(reference["apiVersion"], owner["apiVersion"], "{fields}");
         assert_eq!(reference["uid"], owner["metadata"]["uid"], "{fields}");

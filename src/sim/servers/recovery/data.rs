@@ -109,7 +109,8 @@ impl Servers {
     /// Makes a server that was restored separately follow a leader that lists it and has the same Raft
     /// TLS key. It keeps its database (O51).
     pub(in crate::sim::servers) fn follow_other_history(&mut self, node: usize, at: SimTime) {
-        let (server, volume) = (&self.nodes[node], self.volume(node));
+        let server = &self.nodes[node];
+        let volume = self.volume(node);
         let leader = (0..self.nodes.len()).find(|&it| {
             let list = self.volume(it).log.configuration();
             self.nodes[it].leads()

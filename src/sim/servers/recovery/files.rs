@@ -70,7 +70,8 @@ impl Servers {
     /// Stores a pod's files after a shell command has run. A copied database becomes independent of
     /// its original.
     pub(in crate::sim) fn set_files(&mut self, pod: &str, files: &Files) {
-        let (before, mut after) = (self.files(pod), files.clone());
+        let before = self.files(pod);
+        let mut after = files.clone();
         let mut copies = BTreeMap::new();
         for (path, contents) in &before {
             let Some(database) = number(&before, path) else {

@@ -41,7 +41,8 @@ impl Servers {
     }
 
     pub(super) fn note_unsealed(&mut self, node: usize) {
-        let (pod, release) = (self.nodes[node].pod.clone(), self.nodes[node].release);
+        let pod = self.nodes[node].pod.clone();
+        let release = self.nodes[node].release;
         self.recovery
             .history
             .push(Incident::Unsealed { pod, release });
@@ -87,7 +88,8 @@ impl Servers {
             .running(pod)
             .zip(self.running(leader))
             .ok_or("is not running")?;
-        let (server, volume) = (&self.nodes[node], self.volume(node));
+        let server = &self.nodes[node];
+        let volume = self.volume(node);
         if !server.takes_part() {
             Err("is not unsealed")
         } else if node != leader

@@ -29,7 +29,8 @@ impl Data {
 
 /// Prefixes bytes with their length as a protobuf varint.
 fn delimited(bytes: &[u8]) -> Vec<u8> {
-    let (mut prefix, mut length) = (Vec::new(), bytes.len());
+    let mut prefix = Vec::new();
+    let mut length = bytes.len();
     while length >= 0x80 {
         prefix.push(length.to_le_bytes()[0] | 0x80);
         length >>= 7;

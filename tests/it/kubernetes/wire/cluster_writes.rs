@@ -176,7 +176,8 @@ async fn the_final_patch_removes_the_field_managers_run_record_and_pause() {
         let at = entries.iter().position(|entry| entry["manager"] == manager);
         format!("/metadata/managedFields/{}", at.expect("an entry"))
     };
-    let (ours, stuck) = (index("baoctl"), index("openbao-upgrade-manager"));
+    let ours = index("baoctl");
+    let stuck = index("openbao-upgrade-manager");
     let version = object["metadata"]["resourceVersion"].clone();
     api.answer(200, object.clone());
     let cluster = kube.cluster(Freshness::Fresh).await.expect("a cluster");

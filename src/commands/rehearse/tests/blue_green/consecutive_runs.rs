@@ -185,10 +185,8 @@ async fn drive(
     let stored = cluster.run.known().expect("a record").clone();
     let resumed = stored.is_some();
     let mut run = stored.unwrap_or_else(|| {
-        let (version, image) = (
-            &scenario.to,
-            format!("{}:{}", scenario.cluster.repository, scenario.to),
-        );
+        let version = &scenario.to;
+        let image = format!("{}:{}", scenario.cluster.repository, scenario.to);
         let present = scenario.cluster.image();
         let replicas = scenario.cluster.replicas;
         RunRecord {

@@ -64,7 +64,8 @@ fn a_run_resumed_after_the_hook_passed_does_not_repeat_the_hook() {
     on_a_thread(|| {
         let mut runs = ConsecutiveRuns::hooked(Vec::new());
         let outcome = runs.run(until(Until::Ready));
-        let (why, safe) = (StopReason::Reached(Until::Ready), true);
+        let why = StopReason::Reached(Until::Ready);
+        let safe = true;
         assert_eq!(outcome.end, End::Stopped { why, safe });
         assert_eq!(reported_events(&runs), ["run"]);
         runs.run(until(Until::Done));
@@ -141,7 +142,8 @@ fn a_run_killed_during_the_hook_reuses_the_same_job_on_resume() {
             let mut runs = ConsecutiveRuns::hooked(vec![Planned { when, what }]);
             let outcome = runs.run(until(Until::Ready));
             let at = format!("killed at write {write} ({side:?})");
-            let (why, safe) = (StopReason::Reached(Until::Ready), true);
+            let why = StopReason::Reached(Until::Ready);
+            let safe = true;
             assert_eq!(outcome.end, End::Stopped { why, safe }, "{at}");
             assert_eq!(jobs_made(&runs), 1, "{at}");
         }

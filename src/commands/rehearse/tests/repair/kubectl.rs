@@ -14,7 +14,8 @@ const TAINT: &str = "node.kubernetes.io/out-of-service";
 /// Runs a command that changes the cluster. Returns `None` if it fails or is not simulated.
 pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
     let mut parts = command.splitn(2, |it| it == "--");
-    let (command, inner) = (parts.next()?, parts.next());
+    let command = parts.next()?;
+    let inner = parts.next();
     let mut pods = PODS.into_iter().filter(|pod| has(command, pod));
     let values = || command.iter().flat_map(|it| it.split(','));
     let value = |prefix: &str| values().find_map(|it| it.strip_prefix(prefix));
@@ -57,7 +58,8 @@ pub(super) fn run(command: &[String], world: &mut World) -> Option<()> {
             world.kubernetes.patch_volume(volume, &patch)?;
         }
     } else if has(command, "delete") && (has(command, "pod") || has(command, "pods")) {
-        let (now, is_forced) = (world.now(), has(command, "--force"));
+        let now = world.now();
+        let is_forced = has(command, "--force");
         let pods = command
             .iter()
             .filter(|it| PODS.iter().any(|pod| it.ends_with(pod)));
@@ -74,7 +76,8 @@ fn edit<'a>(
     names: impl Iterator<Item = &'a str>,
     patch: &Value,
 ) -> Option<()> {
-    let (now, mut names) = (world.now(), names.peekable());
+    let now = world.now();
+    let mut names = names.peekable();
     names.peek()?;
     names
         .all(|it| {

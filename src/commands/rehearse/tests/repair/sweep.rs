@@ -121,7 +121,8 @@ fn shuffled<'a>(setups: impl IntoIterator<Item = &'a Setup>) -> Vec<String> {
 
 /// One case for each interruption of the main setups, and a sample for the variants.
 fn covering_cases() -> Vec<String> {
-    let (mut cases, mut seen) = (shuffled(MAIN), BTreeSet::new());
+    let mut cases = shuffled(MAIN);
+    let mut seen = BTreeSet::new();
     cases.retain(|it| {
         seen.insert(
             it.rsplit_once(':')

@@ -63,7 +63,8 @@ pub(super) fn has(words: &[String], word: &str) -> bool {
 impl Terminal {
     pub(super) fn new(installation: &Installation) -> Self {
         let (world, snapshot) = installation.build();
-        let (world, directory) = (Shared::new(world), Scratch::new());
+        let world = Shared::new(world);
+        let directory = Scratch::new();
         fs::write(directory.0.join("old.snap"), snapshot).expect("a snapshot file");
         Self {
             executor: Executor::new(world.clone(), Pace::Max, Arc::default()).expect("an executor"),
@@ -154,7 +155,8 @@ impl Terminal {
     /// Runs an `upgrade` command.
     pub(super) fn upgrade(&self, command: &[String]) {
         self.note(format!("$ {}", command.join(" ")));
-        let (told, (_stopper, stop)) = (Rc::default(), Stop::new());
+        let told = Rc::default();
+        let (_stopper, stop) = Stop::new();
         let words = [command, &["--yes".to_owned()]].concat();
         let ended = self.executor.play(Box::pin(invoke(
             &self.world,

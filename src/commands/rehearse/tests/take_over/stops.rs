@@ -64,7 +64,8 @@ fn pause_after(cluster: &mut Cluster, delay: Duration) {
     let patch =
         json!({ "metadata": { "annotations": { "baoctl.openbao.org/pause-requested": request } } });
     cluster.meanwhile = Some(Box::new(move |world| {
-        let (now, key) = (world.now(), Key::new(kind, "vault", name));
+        let now = world.now();
+        let key = Key::new(kind, "vault", name);
         now >= at && world.kubernetes.edit(&key, patch.clone(), "baoctl", now)
     }));
 }

@@ -36,7 +36,8 @@ fn state(cluster: &Cluster) -> String {
 
 /// The number of ticks after which each new state is reached.
 fn steps(cluster: &Cluster) -> Vec<u32> {
-    let (mut steps, mut last) = (vec![0], state(cluster));
+    let mut steps = vec![0];
+    let mut last = state(cluster);
     for tick in 1.. {
         cluster.wait(TICK);
         let now = state(cluster);
@@ -99,10 +100,8 @@ impl Sweep<'_> {
     /// Runs the chosen command and returns the remaining problems, or `None` if `status` suggests
     /// no such command.
     fn recover(&self, cluster: &mut Cluster) -> Option<Vec<String>> {
-        let (from, to) = (
-            cluster.scenario.cluster.version.to_string(),
-            cluster.scenario.to.to_string(),
-        );
+        let from = cluster.scenario.cluster.version.to_string();
+        let to = cluster.scenario.to.to_string();
         let status = cluster.status();
         let is_undo = |command: &str| command.contains(" rollback ") || command.contains(" abort ");
         let mut commands = status.next.iter();

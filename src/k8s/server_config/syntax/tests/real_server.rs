@@ -67,7 +67,8 @@ fn files(strategy: impl Strategy<Value = String>) -> impl Iterator<Item = String
 #[ignore = "requires a bao binary"]
 fn the_parser_and_openbao_accept_the_same_files() {
     let mut differences = Vec::new();
-    let (mut accepted, mut rejected) = (0, 0);
+    let mut accepted = 0;
+    let mut rejected = 0;
     for text in files(prop_oneof![1 => valid_file(), 4 => damaged_file()]) {
         match (validate(&text), parse(&text)) {
             (Ok(()), Ok(_)) => accepted += 1,
