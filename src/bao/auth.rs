@@ -221,10 +221,11 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
     }
 
     pub(super) fn chosen(&self) -> &TokenSource<J> {
-        let spare = self
-            .spare
-            .as_ref()
-            .filter(|_| self.choice.get() == Choice::Spare);
+        let spare = if self.choice.get() == Choice::Spare {
+            self.spare.as_ref()
+        } else {
+            None
+        };
         self.replacement.get().or(spare).unwrap_or(&self.first)
     }
 

@@ -177,7 +177,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     /// depends on them.
     async fn add_seal_status(&self, pod: &Pod, health: &mut Health) {
         if let Ok(seal) = self.read_seal_status(pod).await {
-            health.keys = seal.keys().filter(|_| health.sealed);
+            health.keys = if health.sealed { seal.keys() } else { None };
             health.storage = SealStatus::from(seal).storage;
         }
     }

@@ -99,15 +99,16 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
         // Discard the parser's error, because it could quote the keys.
         let made: Initialized = serde_json::from_slice(response.body())
             .map_err(|_| PortError::other("cannot parse the response of sys/init"))?;
-        for key in made
-            .keys
-            .into_iter()
-            .flatten()
-            .take(Repair::TEMPORARY_THRESHOLD as usize)
-            .filter(|_| is_shamir)
-        {
-            let call = Call::put("sys/unseal").with(&json!({ "key": key }))?;
-            whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?)?;
+        if is_shamir {
+            for key in made
+                .keys
+                .into_iter()
+                .flatten()
+                .take(Repair::TEMPORARY_THRESHOLD as usize)
+            {
+                let call = Call::put("sys/unseal").with(&json!({ "key": key }))?;
+                whole::<serde_json::Value>(&self.caller.send(pod, call, None).await?)?;
+            }
         }
         Ok(TemporaryRoot {
             token: SecretString::from(made.root_token),

@@ -76,7 +76,9 @@ impl StateScan {
                 self.head.push(byte);
                 if byte < 0x80 || self.head.len() == 10 {
                     self.left = varint(&self.head).map_or(u64::MAX, |(length, _)| length);
-                    if let Some(kept) = self.kept.as_mut().filter(|_| self.left > 0) {
+                    if let Some(kept) = self.kept.as_mut()
+                        && self.left > 0
+                    {
                         self.start = Some(kept.len());
                         kept.extend_from_slice(&self.head);
                     }

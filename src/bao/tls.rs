@@ -170,10 +170,14 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         let scheme = certificate.map_or("http", |_| "https");
         let is_default = port == DEFAULT_PORT && certificate.is_none() == pod.plain_http;
         PodClient {
-            address: endpoints.filter(|_| !is_default).map(|it| match it.route {
-                Route::PortForward => format!("{scheme}://127.0.0.1:{port}"),
-                Route::Direct => format!("{scheme}://{}", self.authority(pod)),
-            }),
+            address: if is_default {
+                None
+            } else {
+                endpoints.map(|it| match it.route {
+                    Route::PortForward => format!("{scheme}://127.0.0.1:{port}"),
+                    Route::Direct => format!("{scheme}://{}", self.authority(pod)),
+                })
+            },
             certificate_file: certificate
                 .and(endpoints)
                 .and_then(|it| it.certificate_of(pod).cloned()),

@@ -146,7 +146,11 @@ impl From<SealBody> for SealStatus {
         // seal. In that case, leave the seal type unknown.
         let is_recovery = body.recovery_seal && body.kind == SHAMIR;
         Self {
-            seal: present(Some(body.kind)).filter(|_| !is_recovery),
+            seal: if is_recovery {
+                None
+            } else {
+                present(Some(body.kind))
+            },
             storage: present(body.storage_type),
         }
     }

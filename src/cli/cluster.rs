@@ -48,7 +48,7 @@ impl TargetArgs {
             }
         } else {
             let namespace = first;
-            let other = self.namespace.as_ref().filter(|_| typed);
+            let other = if typed { self.namespace.as_ref() } else { None };
             if let Some(other) = other.filter(|other| **other != namespace) {
                 return Err(format!(
                     "conflicting namespaces: {written} is in {namespace}, but --namespace is \

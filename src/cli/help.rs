@@ -106,7 +106,11 @@ pub(super) fn keep_commands_whole(
     width: usize,
 ) -> clap::Command {
     let command = command.mut_subcommands(|it| keep_commands_whole(it, is_long, width));
-    let long = command.get_after_long_help().filter(|_| is_long);
+    let long = if is_long {
+        command.get_after_long_help()
+    } else {
+        None
+    };
     let Some(text) = long.or(command.get_after_help()).map(ToString::to_string) else {
         return command;
     };

@@ -31,7 +31,10 @@ impl KindArg {
     pub(super) fn written_group(kind: &str) -> Option<ApiGroup> {
         let (kind, group) = kind.split_once('.')?;
         let is_cluster = matches!(kind, "openbaocluster" | "openbaoclusters");
-        group.parse().ok().filter(|_| is_cluster)
+        if !is_cluster {
+            return None;
+        }
+        group.parse().ok()
     }
 }
 

@@ -286,10 +286,8 @@ impl Account {
             .as_ref()
             .map(|(namespace, name)| (&**namespace, &**name));
         let mut grants = Grants::least_in(groups, purpose.base(), cluster, operator, subjects);
-        if let Some(name) = self
-            .logs_in_as
-            .as_ref()
-            .filter(|_| purpose != Purpose::Pause)
+        if let Some(name) = self.logs_in_as.as_ref()
+            && purpose != Purpose::Pause
         {
             grants.allow_login_as(name);
         }

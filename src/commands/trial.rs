@@ -220,7 +220,10 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 (outcome, proof),
                 (Outcome::Passed(_), _) | (Outcome::NotRun(_), Proof::None)
             );
-        let Some(pod) = self.pod.as_ref().filter(|_| would_stop_cluster) else {
+        if !would_stop_cluster {
+            return Ok(None);
+        }
+        let Some(pod) = self.pod.as_ref() else {
             return Ok(None);
         };
         let question = async {
@@ -365,11 +368,11 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 Outcome::Started { .. } => self.assignment.reason == Reason::NewImage,
                 _ => false,
             };
-        let inputs = self
-            .pod
-            .as_ref()
-            .filter(|_| is_complete)
-            .and_then(KubeTrial::inputs);
+        let inputs = if is_complete {
+            self.pod.as_ref().and_then(KubeTrial::inputs)
+        } else {
+            None
+        };
         session.last_trial.replace(inputs.map(|inputs| PassedTrial {
             inputs,
             at: self.kubernetes.clock.wall(),

@@ -225,9 +225,11 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         );
         return undo.into_iter().chain([retry]).collect();
     }
-    let gate = colours
-        .filter(|colours| colours.may_have_arrived(status.phase.as_ref()))
-        .filter(|_| missing_green(run, beginning).is_none());
+    let gate = if missing_green(run, beginning).is_none() {
+        colours.filter(|colours| colours.may_have_arrived(status.phase.as_ref()))
+    } else {
+        None
+    };
     let promote = [NextStep::run(
         "To continue past the gate",
         forward("upgrade promote"),
@@ -304,10 +306,10 @@ fn missing_green(run: &RunRecord, beginning: &Beginning<'_>) -> Option<String> {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
-    let colours = run
-        .blue_green
-        .as_ref()
-        .filter(|_| run.abandoned.is_none())?;
+    if run.abandoned.is_some() {
+        return None;
+    }
+    let colours = run.blue_green.as_ref()?;
     let name = colours.green.statefulset(&cluster.reference.name);
     observed.other_colour.known()?;
     match observed.workloads().find(|set| set.name == name) {

@@ -68,7 +68,10 @@ pub(super) async fn observe_explained<K: Kube, B: BaoNodes, C: Clock>(
 /// They name their last leader for as long as they run (`docs/facts/openbao.md` O17).
 async fn settle_dispute(nodes: &impl BaoNodes, observed: &mut Observation) {
     let has_dissent = matches!(leadership::leader(observed), Err(Blocker::LeaderDisputed { others, .. }) if !others.is_empty());
-    let Some(claimant) = cluster_ids::claimant_for_token(observed).filter(|_| has_dissent) else {
+    if !has_dissent {
+        return;
+    }
+    let Some(claimant) = cluster_ids::claimant_for_token(observed) else {
         return;
     };
     let expected: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();

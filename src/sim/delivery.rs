@@ -90,7 +90,9 @@ impl World {
                         self.oracle.wrote(&effect, own, &view, now);
                     }
                     let member = write_effect::membership(&request);
-                    if let Some(effect) = member.filter(|_| self.servers.lets_in(&request, now)) {
+                    if let Some(effect) = member
+                        && self.servers.lets_in(&request, now)
+                    {
                         let view = self.view_of_write();
                         // A membership change counts as conditional, because it names the member.
                         self.oracle.wrote(&effect, true, &view, now);

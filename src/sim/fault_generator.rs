@@ -87,9 +87,11 @@ pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
     let order = [None, Some("reverse-ordinal"), Some("leader-last")][pick(rng, 3)];
     // The order is generated even if unused, so that a seed gives the same cluster under both
     // strategies.
-    drawn.order = order
-        .filter(|_| scenario.cluster.strategy.is_rolling())
-        .map(str::to_owned);
+    drawn.order = if scenario.cluster.strategy.is_rolling() {
+        order.map(str::to_owned)
+    } else {
+        None
+    };
     let (from, to) = [((2, 6, 2), (2, 7, 2)), ((2, 6, 1), (2, 6, 2))][pick(rng, 2)];
     drawn.cluster.version = Version::new(from.0, from.1, from.2);
     drawn.to = Version::new(to.0, to.1, to.2);

@@ -269,10 +269,8 @@ impl World {
     pub(crate) fn flap(&mut self, pod: &str, period: std::time::Duration) {
         let now = self.now();
         let phase = now.since(SimTime::START).as_secs() % period.as_secs();
-        if let Some(uid) = self
-            .kubernetes
-            .pod_uid(&self.namespace, pod)
-            .filter(|_| phase == 0)
+        if let Some(uid) = self.kubernetes.pod_uid(&self.namespace, pod)
+            && phase == 0
         {
             self.freeze(uid.to_owned(), now + period / 2);
         }
@@ -308,9 +306,11 @@ impl World {
         let ordinal = ordinal.and_then(|ordinal| ordinal.parse::<usize>().ok());
         let replicas = self.replicas() as usize;
         let there = pods.iter().any(|pod| pod == name);
-        let one = ordinal
-            .filter(|_| !there && replicas > 0)
-            .and_then(|ordinal| pods.get(ordinal * pods.len() / replicas));
+        let one = if !there && replicas > 0 {
+            ordinal.and_then(|ordinal| pods.get(ordinal * pods.len() / replicas))
+        } else {
+            None
+        };
         one.map_or_else(|| name.to_owned(), Clone::clone)
     }
 }

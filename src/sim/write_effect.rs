@@ -232,11 +232,10 @@ impl World {
     /// without changing the version.
     fn outdated_voters(&self) -> Vec<String> {
         let key = Key::new(Kind::StatefulSet, &self.namespace, self.first_set());
-        let Some(set) = self
-            .kubernetes
-            .set(&key)
-            .filter(|_| self.operator.guards_voters())
-        else {
+        if !self.operator.guards_voters() {
+            return Vec::new();
+        }
+        let Some(set) = self.kubernetes.set(&key) else {
             return Vec::new();
         };
         let pods = self.kubernetes.pods().into_iter();

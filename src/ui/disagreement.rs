@@ -7,7 +7,10 @@ pub(super) fn describe(status: &UpgradeStatus) -> Option<String> {
     let health = status.health.as_ref()?;
     let degraded = status.degraded.is_some();
     if let Some(risk) = health.risk() {
-        let phase = status.phase.as_deref().filter(|_| !degraded)?;
+        if degraded {
+            return None;
+        }
+        let phase = status.phase.as_deref()?;
         return Some(format!("reports {phase} and not Degraded, but {risk}"));
     }
     // A halted run leaves Degraded set until it is resumed. So Degraded on a healthy cluster is a

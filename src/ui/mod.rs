@@ -290,7 +290,11 @@ impl Renderer for Presented {
         if result.halt().is_some() || unsaid || (human && result.is_failure()) {
             // Progress has already shown the findings of a failed preflight.
             let brief = preflight_table::without_repetition(result);
-            let brief = brief.as_ref().filter(|_| self.progress.is_some());
+            let brief = if self.progress.is_some() {
+                brief.as_ref()
+            } else {
+                None
+            };
             let shown = brief.unwrap_or(result);
             outcome::failure(&mut io::stderr().lock(), screen.err, shown)?;
         }

@@ -187,22 +187,26 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         };
         writeln!(out, "{}", look.line("", Tone::Good, &title))?;
     }
-    for pod in result.pods.iter().filter(|_| look.is_verbose()) {
-        // A pod has no timings if it was already upgraded, or if this is a blue/green run, which
-        // replaces no pod.
-        let spent = match pod.timings.total_ms() {
-            0 => "verified".to_owned(),
-            _ => spent(&pod.timings),
-        };
-        let front = format!("  {:<12} ", pod.pod.as_str());
-        writeln!(out, "{}", look.line(&front, Tone::Normal, &spent))?;
+    if look.is_verbose() {
+        for pod in result.pods.iter() {
+            // A pod has no timings if it was already upgraded, or if this is a blue/green run, which
+            // replaces no pod.
+            let spent = match pod.timings.total_ms() {
+                0 => "verified".to_owned(),
+                _ => spent(&pod.timings),
+            };
+            let front = format!("  {:<12} ", pod.pod.as_str());
+            writeln!(out, "{}", look.line(&front, Tone::Normal, &spent))?;
+        }
     }
     if let Some(health) = &result.health {
         for line in health.lines() {
             writeln!(out, "{}", look.line("  ", Tone::Normal, &line))?;
         }
     }
-    if let Some(line) = saved_snapshot(result).filter(|_| result.run.is_some()) {
+    if let Some(line) = saved_snapshot(result)
+        && result.run.is_some()
+    {
         writeln!(out, "{}", look.line("  ", Tone::Normal, &line))?;
     }
     if let Some(rehearsal) = &result.rehearsal {

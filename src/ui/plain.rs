@@ -171,7 +171,10 @@ impl<W: Write> Plain<W> {
             (&self.audience, &event.event),
             (Audience::Guided(_), EventKind::Planned { .. })
         );
-        if let Some((tone, text)) = wording::event(&news, look).filter(|_| told && !is_heading) {
+        if let Some((tone, text)) = wording::event(&news, look)
+            && told
+            && !is_heading
+        {
             let stamp = self.stamp(event.at);
             if matches!(event.event, EventKind::Typed { .. }) {
                 // A command is never wrapped.

@@ -79,7 +79,9 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
             Tone::Normal
         };
         writeln!(out, "{}", look.line(&front, tone, &step.text))?;
-        if let Some(writes) = step.writes.as_ref().filter(|_| look.is_verbose()) {
+        if let Some(writes) = step.writes.as_ref()
+            && look.is_verbose()
+        {
             writeln!(out, "{}", look.line("      writes ", Tone::Faint, writes))?;
         }
         if plan.point_of_no_return == Some(index) {

@@ -177,7 +177,9 @@ impl Progress {
 
     fn draw(&self, now: Timestamp) {
         let is_shown = self.screen.is_live() && self.transfer.borrow().is_none();
-        if let Some((position, seconds, activity)) = self.activity(now).filter(|_| is_shown) {
+        if let Some((position, seconds, activity)) = self.activity(now)
+            && is_shown
+        {
             let mut status = self.status.borrow_mut();
             let status = status.get_or_insert_with(|| StatusLine::new(self.screen.err));
             status.rows(&[format!("{position}, for {seconds} s"), activity]);

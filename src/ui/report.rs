@@ -113,7 +113,9 @@ impl Report {
         }
         let cases = names.into_iter().map(|name| {
             let case = Case::new("pods", name.as_str());
-            if let Some(halt) = result.halt.as_ref().filter(|_| halted == Some(name)) {
+            if let Some(halt) = result.halt.as_ref()
+                && halted == Some(name)
+            {
                 let evidence = evidence_line::texts(&halt.evidence);
                 let advice = evidence.iter().chain(&halt.next);
                 let advice: Vec<&str> = advice.map(String::as_str).collect();

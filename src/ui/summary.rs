@@ -83,9 +83,9 @@ pub fn text(cases: &[Case], document: &Document) -> String {
         );
     }
     for case in rows {
-        let seen = match case.ms.filter(|_| !case.end.is_bad()) {
-            Some(ms) => format!("{} s", ms.div_ceil(1000)),
-            None => case.message.clone(),
+        let seen = match case.ms {
+            Some(ms) if !case.end.is_bad() => format!("{} s", ms.div_ceil(1000)),
+            _ => case.message.clone(),
         };
         let _ = writeln!(
             text,

@@ -28,11 +28,13 @@ pub fn write<const N: usize>(
             *width = 0;
         }
     }
-    for column in spare.iter().filter(|_| look.detail != Detail::Wide) {
-        let shown = widths.iter().filter(|width| **width > 0);
-        let needed: usize = shown.map(|width| width + 2).sum();
-        if look.columns.now().is_some_and(|columns| needed > columns) {
-            widths[*column] = 0;
+    if look.detail != Detail::Wide {
+        for column in spare.iter() {
+            let shown = widths.iter().filter(|width| **width > 0);
+            let needed: usize = shown.map(|width| width + 2).sum();
+            if look.columns.now().is_some_and(|columns| needed > columns) {
+                widths[*column] = 0;
+            }
         }
     }
     for (index, row) in rows.iter().enumerate() {

@@ -88,7 +88,11 @@ fn definition(words: &[String]) -> &'static clap::Command {
     }
     // The guided upgrade has the flags of this subcommand.
     let is_guided = words.first().is_some_and(|it| it == "upgrade") && found.has_subcommands();
-    let guided = found.find_subcommand("rolling").filter(|_| is_guided);
+    let guided = if is_guided {
+        found.find_subcommand("rolling")
+    } else {
+        None
+    };
     guided.unwrap_or(found)
 }
 
@@ -144,8 +148,7 @@ pub(super) fn with_overrides(command: clap::Command) -> clap::Command {
                     ArgAction::SetTrue
                 )
         ) || class == Some(Class::Kept) && argument.is_require_equals_set();
-        let id =
-            Some(argument.get_id().clone()).filter(|_| is_harmless && !argument.is_global_set());
+        let id = (is_harmless && !argument.is_global_set()).then_some(argument.get_id().clone());
         argument.overrides_with_all(id)
     };
     command
@@ -253,7 +256,9 @@ impl Typed {
     pub(crate) fn carry(&self, mut command: Command) -> Command {
         // The path comes from the record of a run that has yet to save its snapshot.
         let mut from_flag = command.args.iter_mut().skip_while(|it| *it != "--snapshot");
-        if let Some(path) = from_flag.nth(1).filter(|_| self.is_portable) {
+        if let Some(path) = from_flag.nth(1)
+            && self.is_portable
+        {
             "./".clone_into(path);
         }
         let is_carried = |it| matches!(it, Class::Connection { .. } | Class::Carried);

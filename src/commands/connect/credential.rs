@@ -201,9 +201,8 @@ fn explicit(
     }
     let names_login =
         access.auth_role.is_some() || access.service_account.is_some() || access.jwt_file.is_some();
-    if let Some(variable) = BaoCli::of(access)
-        .exactly("BAO_TOKEN")
-        .filter(|_| !names_login)
+    if let Some(variable) = BaoCli::of(access).exactly("BAO_TOKEN")
+        && !names_login
     {
         super::report_unused(access.login_flags(), "the token comes from BAO_TOKEN");
         let token = SecretString::from(input::trim_token(&variable.text()));
@@ -264,7 +263,11 @@ fn login(
     if matches!(origin, JwtOrigin::File(_)) && access.given.jwt_audience {
         super::report_unused(["--jwt-audience"], "the JWT comes from a file");
     }
-    let mount = defaults.mount.filter(|_| !access.given.auth_mount);
+    let mount = if access.given.auth_mount {
+        None
+    } else {
+        defaults.mount
+    };
     let has_audience = access.given.jwt_audience || !defaults.uses_api_audience;
     Ok(TokenSource::Jwt {
         jwt: AccountJwt {

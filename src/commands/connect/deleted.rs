@@ -53,9 +53,9 @@ fn describe(namespace: &str, set: &str, left: &k8s::Remains) -> Error {
         return error;
     };
     // No hold protects the pods of a new StatefulSet, and no check covers its template.
-    let version = match left.tags.first().filter(|_| left.tags.len() == 1) {
-        Some(tag) => format!("set server.image.tag to {tag}"),
-        None => "keep the version that last ran".to_owned(),
+    let version = match left.tags.first() {
+        Some(tag) if left.tags.len() == 1 => format!("set server.image.tag to {tag}"),
+        _ => "keep the version that last ran".to_owned(),
     };
     let description = format!(
         "The new StatefulSet can restart the servers unchecked, so revert any pending change in \

@@ -105,9 +105,8 @@ pub(super) async fn security(
     })?;
     // Accept the server name that `bao` uses in addition to the pods' own names. It must not
     // replace them, because the user's environment may be set up for another cluster.
-    if let Some(name) = BaoCli::of(access)
-        .server_name()
-        .filter(|_| !source.is_operator_secret())
+    if let Some(name) = BaoCli::of(access).server_name()
+        && !source.is_operator_secret()
     {
         trust.accept_name(&name);
     }

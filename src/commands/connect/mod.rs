@@ -289,9 +289,11 @@ impl KubeSession<SystemClock> {
         let scope = credential.scope.as_ref();
         // `token_conditions` tells the user at startup which servers may receive the `bao` CLI's
         // token. Omit it if that token is only a fallback for the login.
-        let token_conditions = scope
-            .filter(|_| credential.spare.is_none())
-            .and_then(|scope| scope.conditions());
+        let token_conditions = if credential.spare.is_none() {
+            scope.and_then(|scope| scope.conditions())
+        } else {
+            None
+        };
         let ca_reader = ca
             .as_ref()
             .and_then(|ca| Some(ca.location.clone()?.into_reader(ca.name.clone(), &self)));

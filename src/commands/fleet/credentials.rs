@@ -146,7 +146,10 @@ impl Identity {
     }
 
     fn check(&self, member: &Member, login: &LoginDefaults) -> Result<(), Error> {
-        let Some(credential) = of(member, login).filter(|_| !member.is_alone) else {
+        if member.is_alone {
+            return Ok(());
+        }
+        let Some(credential) = of(member, login) else {
             return Ok(());
         };
         let grants_own_rights = match &credential {

@@ -386,7 +386,10 @@ impl Manifests<'_> {
     /// elsewhere would upgrade other clusters.
     fn where_to_apply(&self) -> Option<String> {
         let has_local = self.members.iter().any(|it| it.local.is_some());
-        let context = self.context.as_ref().filter(|_| has_local)?;
+        if !has_local {
+            return None;
+        }
+        let context = self.context.as_ref()?;
         Some(format!(
             "apply these manifests in context {context}, where the entries without a context were \
              resolved"

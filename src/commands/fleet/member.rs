@@ -291,10 +291,11 @@ impl Shared {
     /// entry's settings.
     pub(super) fn target_of(&self, entry: &Entry) -> TargetArgs {
         let own = &self.target;
-        let remote = self
-            .remote_kubeconfig
-            .clone()
-            .filter(|_| entry.context.is_some());
+        let remote = if entry.context.is_some() {
+            self.remote_kubeconfig.clone()
+        } else {
+            None
+        };
         TargetArgs {
             context: entry.context.clone().or_else(|| own.context.clone()),
             kubeconfig: remote.or_else(|| own.kubeconfig.clone()),

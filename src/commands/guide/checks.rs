@@ -154,7 +154,7 @@ impl<E: Environment> Guide<'_, E> {
         let kube = &session.kubernetes.kube;
         kube.allow_account_creation();
         let exists = session.access.jwt && kube.ensure_upgrade_account().await.is_ok();
-        let note = kube.created_account().filter(|_| exists);
+        let note = if exists { kube.created_account() } else { None };
         note.inspect(|it| self.user.say(&sentence(it))).is_some()
     }
 

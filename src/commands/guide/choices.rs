@@ -118,7 +118,10 @@ impl<E: Environment> Guide<'_, E> {
         let from = running(seen);
         self.to = self.given_version(seen, from.as_ref());
         let is_declared = self.take_over(seen).await?;
-        let Some(from) = from.filter(|_| self.to.is_none() && !is_declared) else {
+        if self.to.is_some() || is_declared {
+            return Ok(true);
+        }
+        let Some(from) = from else {
             return Ok(true);
         };
         let pending = Box::pin(pending::read(

@@ -284,7 +284,9 @@ impl<E: Environment> Guide<'_, E> {
             }
         }
         self.keep_snapshot(&seen, from.as_ref());
-        if let Some(to) = self.to.clone().filter(|_| seen.template_image().is_some()) {
+        if let Some(to) = self.to.clone()
+            && seen.template_image().is_some()
+        {
             if !values::has_target(&seen.observed, &to) {
                 Box::pin(self.change_image(from.as_ref(), &to)).await?;
             }

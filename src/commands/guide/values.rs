@@ -255,8 +255,10 @@ mod tests {
             let image = Some(format!("openbao:{tag}"));
             set.image.clone_from(&image);
             set.update_revision = "next".to_owned();
-            for pod in set.pods.iter_mut().filter(|_| !has_changed) {
-                pod.image.clone_from(&image);
+            if !has_changed {
+                for pod in set.pods.iter_mut() {
+                    pod.image.clone_from(&image);
+                }
             }
             let to = Version::new(2, 7, 2);
             assert_eq!(has_target(&observed, &to), expected, "{tag} {has_changed}");

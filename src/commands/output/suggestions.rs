@@ -98,7 +98,8 @@ impl Suggestions {
         }
         // The path comes from the record of a run, which may have started in a pod.
         let mut from_flag = command.args.iter_mut().skip_while(|it| *it != "--snapshot");
-        if let Some(path) = from_flag.nth(1).filter(|_| !self.typed.has("--snapshot"))
+        if let Some(path) = from_flag.nth(1)
+            && !self.typed.has("--snapshot")
             && is_on_another_machine(Path::new(path))
         {
             "./".clone_into(path);
@@ -115,10 +116,11 @@ impl Suggestions {
     }
 
     fn for_kubectl(&self, mut command: Command) -> Command {
-        let operator = self
-            .operator
-            .as_ref()
-            .filter(|_| command.writes_managed_object());
+        let operator = if command.writes_managed_object() {
+            self.operator.as_ref()
+        } else {
+            None
+        };
         // The bare name is ambiguous if the API server serves both of the operator's API groups.
         if let Some(Platform::Operator(profile)) = self.platform
             && let Some(kind) = command.args.iter_mut().find(|it| *it == "openbaocluster")

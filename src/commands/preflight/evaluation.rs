@@ -347,7 +347,10 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         evaluation: &mut Evaluation,
     ) -> Option<Planned<'a, C>> {
         let assignment = evaluation.trial.clone();
-        let assignment = assignment.filter(|_| self.intent.trial != TrialUse::Never)?;
+        if self.intent.trial == TrialUse::Never {
+            return None;
+        }
+        let assignment = assignment?;
         let survey = &evaluation.survey;
         if self.intent.trial != TrialUse::Forced && is_read_only(survey) {
             return None;

@@ -47,7 +47,10 @@ pub(crate) async fn check_changed_key<T: Transport, C: Clock + Clone + 'static>(
         return Ok(Vec::new());
     };
     let untried = Finding::unknown(CheckId::ConfigSeal, &message);
-    let Some(screen) = trial.filter(|_| !session.is_simulated) else {
+    if session.is_simulated {
+        return Ok(vec![untried.steps([step])]);
+    }
+    let Some(screen) = trial else {
         return Ok(vec![untried.steps([step])]);
     };
     let devices = BTreeSet::new();

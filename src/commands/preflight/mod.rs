@@ -257,7 +257,11 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         patience: PATIENCE,
     };
     let checked = Box::pin(check(session, options, &reading, &mut run)).await;
-    let halt = kept_halt(&reading, &run, aim).filter(|_| !context.is_guided);
+    let halt = if context.is_guided {
+        None
+    } else {
+        kept_halt(&reading, &run, aim)
+    };
     let findings = complete_findings(checked, &run.record, halt, arguments, context);
     let findings = Box::pin(findings).await;
     check_ids::require_findings(&findings, &arguments.only)?;
@@ -423,7 +427,11 @@ async fn check_idle_cluster<T: Transport, C: Clock + Clone + 'static>(
                 .then(|| preflight::without_restart(pending)),
         );
     }
-    let screen = context.screen.filter(|_| !arguments.trial.is_waived);
+    let screen = if arguments.trial.is_waived {
+        None
+    } else {
+        context.screen
+    };
     if !arguments.trial.is_forced {
         findings.extend(Box::pin(idle::check_changed_key(session, reading, screen)).await?);
     } else if let Some(screen) = screen {

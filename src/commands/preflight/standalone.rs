@@ -67,8 +67,12 @@ pub(in crate::commands) async fn refuse<T: Transport, C: Clock + Clone + 'static
     for finding in &mut findings {
         finding.next_steps = suggestions.steps(&finding.next_steps);
     }
-    let is_faulty = restart_offer(&findings).is_none();
-    Ok(refusal(&findings).map(|it| it.steps(warning.filter(|_| is_faulty))))
+    let warning = if restart_offer(&findings).is_none() {
+        warning
+    } else {
+        None
+    };
+    Ok(refusal(&findings).map(|it| it.steps(warning)))
 }
 
 /// The checks that have failed in the last trial of an unattended command.
@@ -98,9 +102,10 @@ async fn try_unless_recent<T: Transport, C: Clock + Clone + 'static>(
     let kube = &session.kubernetes.kube;
     let clock = &session.kubernetes.clock;
     let is_repeated = request.policy().is_unattended() && !request.change.trial.is_waived;
-    let Some(commit) =
-        Commit::of(&reading.first.observed, reading.servers()).filter(|_| is_repeated)
-    else {
+    if !is_repeated {
+        return check(session, request, true).await;
+    }
+    let Some(commit) = Commit::of(&reading.first.observed, reading.servers()) else {
         return check(session, request, true).await;
     };
     let limit = session.kubernetes.request_timeout;

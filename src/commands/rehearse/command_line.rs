@@ -100,14 +100,19 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
         words.extend(["--to".to_owned(), to.to_string()]);
     }
     let there = purpose == Purpose::Upgrade && !takes_over;
-    let image = scenario.image.clone().filter(|_| there);
-    let order = scenario
-        .order
-        .clone()
-        .filter(|_| purpose != Purpose::Promote);
-    let until = scenario.until.filter(|_| there);
+    let image = if there { scenario.image.clone() } else { None };
+    let order = if purpose == Purpose::Promote {
+        None
+    } else {
+        scenario.order.clone()
+    };
+    let until = if there { scenario.until } else { None };
     words.extend(until.map(|gate| gate.flag().to_owned()));
-    let soak = scenario.soak.filter(|_| there && blue_green);
+    let soak = if there && blue_green {
+        scenario.soak
+    } else {
+        None
+    };
     let soak = soak.filter(|span| !span.is_zero()).map(duration_text::text);
     for (flag, value) in [("--image", image), ("--order", order), ("--soak", soak)] {
         if let Some(value) = value {
@@ -115,7 +120,9 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
         }
     }
     let begins = purpose == Purpose::Upgrade;
-    if let Some(file) = scenario.snapshot.as_ref().filter(|_| begins) {
+    if let Some(file) = scenario.snapshot.as_ref()
+        && begins
+    {
         words.extend(["--snapshot".to_owned(), file.display().to_string()]);
     }
     words.extend(waiver_words(waivers));

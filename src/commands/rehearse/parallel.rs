@@ -129,7 +129,11 @@ pub(super) fn perform_all(
         left.is_none()
     })?;
     // Ignore a stop request or timeout if every rehearsal ran anyway.
-    left = left.filter(|_| report.runs < report.planned);
+    left = if report.runs < report.planned {
+        left
+    } else {
+        None
+    };
     bar.end();
     report.seconds = began.elapsed().as_secs_f64();
     // A failure determines the exit code even if the list was stopped early.

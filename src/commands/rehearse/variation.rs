@@ -126,7 +126,10 @@ impl Variation {
             }
         }
         let file = scenario.snapshot.as_ref();
-        if let Some(file) = file.filter(|_| self.snapshot && purpose == Purpose::GoBack) {
+        if let Some(file) = file
+            && self.snapshot
+            && purpose == Purpose::GoBack
+        {
             words.extend(["--snapshot".to_owned(), file.display().to_string()]);
         }
         if matches!(self.start, Start::Operator { .. }) {

@@ -119,10 +119,8 @@ pub(super) async fn run(
     let session = kubernetes
         .open_session(cluster, access, StepDownVia::Direct)
         .await?;
-    if let Some(error) = session
-        .no_trust
-        .as_ref()
-        .filter(|_| input.goal != Some(Goal::Cancel))
+    if let Some(error) = session.no_trust.as_ref()
+        && input.goal != Some(Goal::Cancel)
     {
         return Err(error.repeated());
     }
@@ -292,10 +290,11 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
     result.cluster = Some(session.cluster.reference.clone());
     // Report the restored snapshot only on success. A failure report would present this field as a
     // snapshot that baoctl had saved.
-    result.snapshot = request
-        .snapshot
-        .map(|it| it.record)
-        .filter(|_| result.error.is_none());
+    result.snapshot = if result.error.is_none() {
+        request.snapshot.map(|it| it.record)
+    } else {
+        None
+    };
     result.seconds = kubernetes.clock.monotonic().as_secs();
     result.repair = Some(report);
     let document = flags.document(Document::UpgradeResult(Box::new(result)));

@@ -55,7 +55,10 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
     let writes: Vec<&Command> = commands
         .filter(|it| changes_cluster(it) || it.writes_managed_object())
         .collect();
-    let Some(cluster) = observed.cluster.known().filter(|_| !writes.is_empty()) else {
+    if writes.is_empty() {
+        return;
+    }
+    let Some(cluster) = observed.cluster.known() else {
         return;
     };
     let kubernetes = &session.kubernetes;

@@ -145,10 +145,8 @@ pub(super) async fn run(
         status.require_a_response();
         let code = status.exit_code;
         // Scripts take a next step for an unfinished upgrade, so only text has these.
-        if let Some(step) = assessment
-            .before_restart
-            .clone()
-            .filter(|_| screen.format == Format::Human)
+        if let Some(step) = assessment.before_restart.clone()
+            && screen.format == Format::Human
         {
             status.advise([vec![step], status.next_steps.clone()].concat());
         } else if screen.format == Format::Human
@@ -265,7 +263,9 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
     }
     let live = holder.known().is_some_and(Option::is_some);
-    if let Some(cluster) = observed.cluster.known().filter(|_| !live) {
+    if let Some(cluster) = observed.cluster.known()
+        && !live
+    {
         let Recovery { problems, next } = stuck_upgrade::of(cluster, &observed, &assessment);
         // If an API group migration is in the way, show only the advice about that migration. The
         // other suggested commands would be refused.
@@ -319,7 +319,11 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     assessment.withhold_restarts();
     status.advise(assessment.permitted(&status.next_steps));
     Report {
-        unchecked: unchecked(&observed, &evidence).filter(|_| storage.is_none()),
+        unchecked: if storage.is_none() {
+            unchecked(&observed, &evidence)
+        } else {
+            None
+        },
         status,
         assessment,
         holder,
@@ -396,7 +400,9 @@ fn correct_version(status: &mut UpgradeStatus, observed: &Observation, evidence:
             .cluster
             .known()
             .is_some_and(Cluster::has_unfinished_repair);
-    if let Some(template) = status.template.as_mut().filter(|_| is_idle) {
+    if let Some(template) = status.template.as_mut()
+        && is_idle
+    {
         template.downgrades_from = data_version::downgraded_from(observed, evidence);
     }
     let named = status.current_version.as_deref().unwrap_or_default();
@@ -488,7 +494,9 @@ fn report_login<T: Transport, C: Clock + 'static>(
             let was_requested = session.nodes.token_source().is_some()
                 && status.storage.is_none()
                 && leadership::leader(observed).is_ok();
-            if let Some(why) = observed.membership.unknown().filter(|_| was_requested) {
+            if let Some(why) = observed.membership.unknown()
+                && was_requested
+            {
                 let message = format!("the Raft configuration: {why}");
                 status.unknown.push(message);
             }

@@ -72,7 +72,9 @@ where
         }
         let silent = silence.is_certain(last.silent_driver.as_ref(), clock.monotonic());
         let idle = silent && report.holder == Fact::Known(None);
-        if let Some(code) = ended(&last, idle, is_at_risk).filter(|_| arguments.wait) {
+        if let Some(code) = ended(&last, idle, is_at_risk)
+            && arguments.wait
+        {
             break code;
         }
         let document = told(&last);

@@ -186,8 +186,11 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
     let checked = PreflightArgs {
         cluster: None,
         to: arguments.to.clone().or(declared),
-        image: (cluster.spec.image.clone())
-            .filter(|_| arguments.to.is_none() && cluster.operator_upgrade().is_some()),
+        image: if arguments.to.is_none() && cluster.operator_upgrade().is_some() {
+            (cluster.spec.image.clone())
+        } else {
+            None
+        },
         strategy: None,
         only: Vec::new(),
         list_checks: false,
@@ -260,9 +263,11 @@ async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
             contents.add_missing(&file, why);
             continue;
         }
-        let members = match observed.pod(name).filter(|_| node.is_unsealed()) {
-            Some(pod) => session.ports().nodes.own_members(pod, &names).await.into(),
-            None => Fact::not_read("the server is sealed or not initialized"),
+        let members = match observed.pod(name) {
+            Some(pod) if node.is_unsealed() => {
+                session.ports().nodes.own_members(pod, &names).await.into()
+            }
+            _ => Fact::not_read("the server is sealed or not initialized"),
         };
         if let Some(why) = members.unknown() {
             contents.add_missing(&format!("the Raft configuration from {name}"), why);

@@ -57,7 +57,9 @@ pub(super) async fn report(
     let clock = SystemClock::start();
     let limit = request.target.request_timeout;
     let mut failure = (ended.code != ExitCode::Ok).then(|| Failure::of(request, &ended));
-    if let Some(kube) = kube.filter(|_| !request.dry_run) {
+    if let Some(kube) = kube
+        && !request.dry_run
+    {
         let is_in_pod = request.typed.is_portable();
         let mut objects = None;
         if let Some(failure) = &mut failure {
@@ -129,12 +131,15 @@ impl Failure {
         let advice = document.map_or_else(Vec::new, advice);
         let texts = ended.missing_flags.iter().chain([&reason]);
         let texts = texts.chain(advice.iter().map(|it| &it.description));
-        let values = chart_values::for_flags(&texts.map(String::as_str));
+        let mut notes = Vec::new();
+        if request.typed.is_portable() {
+            notes.extend(chart_values::for_flags(&texts.map(String::as_str)));
+        }
         let last = last_step(request, document);
         Self {
             reason: sanitized(&redacted(&reason), LONGEST_REASON),
             advice,
-            notes: Vec::from_iter(values.filter(|_| request.typed.is_portable())),
+            notes,
             last: NextStep {
                 command: last.command.map(|it| {
                     request

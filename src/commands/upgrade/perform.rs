@@ -201,12 +201,16 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let cluster = &self.session.cluster;
         let kube = &self.session.kubernetes.kube;
         let is_useless = restorable(run).snapshot.is_none();
-        let late = run.snapshot.as_ref().filter(|_| is_useless).map(|it| {
-            format!(
-                "{} was saved after {} had led, so {} cannot restore it",
-                it.file, run.target.version, run.from
-            )
-        });
+        let late = if is_useless {
+            run.snapshot.as_ref().map(|it| {
+                format!(
+                    "{} was saved after {} had led, so {} cannot restore it",
+                    it.file, run.target.version, run.from
+                )
+            })
+        } else {
+            None
+        };
         let to_change = cluster
             .chart
             .as_ref()

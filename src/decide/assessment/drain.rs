@@ -44,12 +44,16 @@ pub(super) fn add_note(assessment: &mut Assessment, context: Context<'_>) {
     else {
         return;
     };
-    let step = leader.filter(|_| why.is_none()).map(|_| {
-        NextStep::run(
-            format!("Move the leader off node {node}, and run baoctl status again"),
-            maintenance::step_down(),
-        )
-    });
+    let step = if why.is_none() {
+        leader.map(|_| {
+            NextStep::run(
+                format!("Move the leader off node {node}, and run baoctl status again"),
+                maintenance::step_down(),
+            )
+        })
+    } else {
+        None
+    };
     let verdict = match (why, leader) {
         (Some(why), _) => format!("do not drain node {node}: {why}. See {GUIDE}"),
         (None, Some(leader)) => format!(

@@ -95,8 +95,10 @@ impl Context<'_> {
 
     fn withheld(self, name: &PodName) -> Option<Problem> {
         // A server that has lost its majority can claim to lead until its pending requests end.
-        let why = held_back::reason(name, self.observed)
-            .filter(|_| leadership::followed(self.observed).is_none())?;
+        if leadership::followed(self.observed).is_some() {
+            return None;
+        }
+        let why = held_back::reason(name, self.observed)?;
         let inventory = &self.evidence.inventory;
         let evidence = match inventory.data_claims_of(name).as_deref() {
             Some([]) => return None,

@@ -128,7 +128,11 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         servers,
         problems,
         health,
-        original_id: id.filter(|_| is_original_known).map(str::to_owned),
+        original_id: if is_original_known {
+            id.map(str::to_owned)
+        } else {
+            None
+        },
         logged_members: logged,
         newer_leader: context.newer_leader(),
         has_endangered_volume: claims::endanger_volume(observed, evidence),

@@ -69,7 +69,9 @@ impl Context<'_> {
         let cluster = (self.observed.cluster.known())
             .filter(|it| it.run.known().is_some() && !members::are_changing(self.observed))
             .map(|it| &it.reference);
-        if let Some(cluster) = cluster.filter(|_| self.is_deadlocked(assessment)) {
+        if let Some(cluster) = cluster
+            && self.is_deadlocked(assessment)
+        {
             return Some(problem.steps([held_back::remedy(cluster)]));
         }
         let recovery = |description| {
@@ -207,7 +209,10 @@ impl Context<'_> {
         let is_enough = (health.serving..=health.serving + down.len()).contains(&health.quorum)
             && health.serving < health.quorum;
         let first = down.iter().find(|it| it.condition != Some(Withheld));
-        first.filter(|_| is_enough).map(|it| it.pod.clone())
+        if !is_enough {
+            return None;
+        }
+        first.map(|it| it.pod.clone())
     }
 
     /// Whether a pod with a claim waits for one that cannot become Ready without a repair.

@@ -13,10 +13,10 @@ use crate::model::{
 /// The warning for a template whose image differs from that of a pod. If the new pods elect a leader,
 /// the upgrade can be irreversible.
 pub(super) fn of_image(observed: &Observation) -> Option<NextStep> {
-    let set = observed
-        .voters
-        .known()
-        .filter(|_| !is_confirmed(observed))?;
+    if is_confirmed(observed) {
+        return None;
+    }
+    let set = observed.voters.known()?;
     let next = set.image.as_ref()?;
     let data = match set.pods.iter().find(|it| it.image != set.image) {
         Some(other) => format!("{} has {}", other.pod.name, other.image.as_ref()?),
@@ -41,10 +41,10 @@ pub(super) fn of_pod(
              you have checked that it has the same key"
         )));
     }
-    let set = observed
-        .voters
-        .known()
-        .filter(|_| !is_confirmed(observed))?;
+    if is_confirmed(observed) {
+        return None;
+    }
+    let set = observed.voters.known()?;
     let pins = evidence.repair.as_ref().and_then(|it| it.pins.as_ref());
     if pins.is_some_and(|it| it.revision == set.update_revision) {
         return None;

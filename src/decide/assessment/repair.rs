@@ -25,10 +25,17 @@ pub(crate) fn remedies(
     let members = members.or(assessment.logged_members.as_ref());
     let servers = assessment.servers.iter();
     let lost = servers.filter(|it| it.condition == Some(ProblemId::NodeLost));
-    let scale = absent_servers::scale_back(observed, inventory, members)
-        .filter(|_| needs_absent_voters(assessment, observed) && !members::are_changing(observed));
+    let scale = if needs_absent_voters(assessment, observed) && !members::are_changing(observed) {
+        absent_servers::scale_back(observed, inventory, members)
+    } else {
+        None
+    };
     let moves = out_of_service::move_servers(lost.map(|it| &it.pod), observed, inventory);
-    let warning = pending_change::of_image(observed).filter(|_| scale.is_some() || moves.is_some());
+    let warning = if scale.is_some() || moves.is_some() {
+        pending_change::of_image(observed)
+    } else {
+        None
+    };
     let shortage = assessment
         .node_shortage
         .as_ref()
@@ -139,10 +146,11 @@ fn replacement(
         // Without a token, the members are unknown. The repair reads them before it acts.
         observed.membership.known().is_none() || has_data_of(it, pod, Some(id), observed)
     });
-    let node = observed
-        .pod(pod)
-        .and_then(|it| it.node.as_ref())
-        .filter(|_| id == NodeLost);
+    let node = if id == NodeLost {
+        observed.pod(pod).and_then(|it| it.node.as_ref())
+    } else {
+        None
+    };
     let description = match id {
         NodeLost => {
             format!(

@@ -57,9 +57,10 @@ impl<'a> Context<'a> {
     }
 
     fn failed_probe(self, name: &PodName, exit: &LastExit) -> Option<&'a Warning> {
-        exit.probe
-            .as_ref()
-            .filter(|_| !exit.is_out_of_memory && !is_failed_start(exit))?;
+        if exit.is_out_of_memory || is_failed_start(exit) {
+            return None;
+        }
+        exit.probe.as_ref()?;
         self.evidence.warnings.get(name)?.iter().find(|it| {
             it.message.starts_with("Liveness probe")
                 && it

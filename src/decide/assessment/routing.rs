@@ -235,7 +235,10 @@ impl<'a> Routes<'a> {
         let server = evidence.servers().iter().find(|it| it.pod == leader.name)?;
         let listeners = &server.running.as_ref()?.api_listeners;
         let is_reached = listeners.iter().any(|it| targets.contains(&it.port));
-        listeners.first().filter(|_| !is_reached).map(|it| it.port)
+        if is_reached {
+            return None;
+        }
+        listeners.first().map(|it| it.port)
     }
 
     /// Only its name ties a Service with a wrong selector to the cluster. If no server
@@ -268,7 +271,10 @@ impl<'a> Routes<'a> {
                 && (!it.follows_leader() || registers || only_others_register)
         });
         let empty: Vec<&&Service> = empty.collect();
-        empty.first().filter(|_| is_settled)?;
+        if !is_settled {
+            return None;
+        }
+        empty.first()?;
         let why = |service: &&&Service| {
             let name = &service.name;
             let pod_name = &pod.pod.name;

@@ -199,7 +199,10 @@ fn failed_silently(
         };
     }
     // The Job has expired.
-    let timer = runner.timer.as_ref().filter(|_| runner.jobs.is_empty())?;
+    if !runner.jobs.is_empty() {
+        return None;
+    }
+    let timer = runner.timer.as_ref()?;
     let at = timer
         .scheduled_at
         .filter(|it| Some(*it) > timer.succeeded_at)?;

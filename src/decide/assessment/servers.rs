@@ -205,7 +205,10 @@ impl<'a> Context<'a> {
     fn unwritable(self, name: &PodName) -> Option<Problem> {
         // The error is out of date if the server works. Its log may have been read for another reason.
         let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
-        let logged = server_log::unwritable_volume(self.log(name)).filter(|_| has_symptom)?;
+        if !has_symptom {
+            return None;
+        }
+        let logged = server_log::unwritable_volume(self.log(name))?;
         let problem = if logged.cause == LogCause::FullVolume {
             let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep \
                        vault.db, raft/ and node-id. The server then continues";
@@ -352,7 +355,11 @@ impl<'a> Context<'a> {
             .pod(name)
             .and_then(pod_failure::to_blame)
             .is_none();
-        let log = self.evidence.logs.get(name).filter(|_| is_own);
+        let log = if is_own {
+            self.evidence.logs.get(name)
+        } else {
+            None
+        };
         log.map_or(&[], Vec::as_slice)
     }
 
@@ -553,7 +560,10 @@ impl<'a> Context<'a> {
             && later.applied_index? >= committed(observed)?
             && leader.active_for()?.as_secs() >= 10
             && !is_restoring;
-        let address = later.leader_address.as_ref().filter(|_| has_missed)?;
+        if !has_missed {
+            return None;
+        }
+        let address = later.leader_address.as_ref()?;
         let message = format!(
             "{name} has other data than the leader: it has reached the Raft index of {}, but \
              still names a former leader at {address}",

@@ -26,7 +26,11 @@ pub(super) fn pending_change(observed: &Observation, servers: &[Server]) -> Opti
     let is_local = storage_type::in_use(observed, servers)
         .and_then(StoreKind::named)
         .is_some();
-    let migrate = storage_advice::migrate(observed).filter(|_| is_local);
+    let migrate = if is_local {
+        storage_advice::migrate(observed)
+    } else {
+        None
+    };
     Some(
         problem
             .steps([NextStep::note(
@@ -63,9 +67,11 @@ pub(super) fn add_migration(
     // Only a Raft cluster leaves the claims of other servers behind.
     let is_scaled_down = (observed.voters.known())
         .is_some_and(|set| !absent_servers::with_volumes(set, inventory).is_empty());
-    let migrate = storage_advice::migrate(observed)
-        .filter(|_| !is_scaled_down)
-        .filter(|_| storage.is_none_or(|it| StoreKind::named(it).is_some()));
+    let migrate = if storage.is_none_or(|it| StoreKind::named(it).is_some()) {
+        storage_advice::migrate(observed).filter(|_| !is_scaled_down)
+    } else {
+        None
+    };
     let is_initialized = |pod: &PodName| {
         let health = observed.node(pod).and_then(|it| it.health.known());
         health.is_some_and(|it| it.initialized)

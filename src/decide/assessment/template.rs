@@ -31,7 +31,11 @@ pub(super) fn problem(observed: &Observation, servers: &[Server]) -> Option<Prob
         // After a migration, older values can still name the file storage.
         let needs_migration = server.next.storage.as_deref() == Some("file")
             && storage_type::in_use(observed, servers).is_some();
-        let migrate = storage_advice::migrate(observed).filter(|_| needs_migration);
+        let migrate = if needs_migration {
+            storage_advice::migrate(observed)
+        } else {
+            None
+        };
         let check = Command::baoctl("preflight", &cluster.reference);
         Some(
             Problem::new(

@@ -29,7 +29,10 @@ impl<'a> Context<'a> {
     fn rejected_setup(self, name: &PodName) -> Option<Logged<'a>> {
         let logged =
             server_log::causes(self.log(name)).find(|it| it.cause == LogCause::TooOldToLead);
-        logged.filter(|_| !leadership::is_claimed(self.observed))
+        if leadership::is_claimed(self.observed) {
+            return None;
+        }
+        logged
     }
 
     /// What the logs of a cluster without a leader show about the newest version that has led.

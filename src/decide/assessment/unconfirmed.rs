@@ -56,7 +56,10 @@ pub(super) fn doubt(assessment: &Assessment, observed: &Observation) -> Option<S
     let pods = observed.voters.known()?.pods.iter();
     let mut silent = pods.filter(|it| it.ready && unreached::may_run(it, observed));
     let is_unexplained = silent.all(|it| condition(&it.pod.name) == Some(ProblemId::Unavailable));
-    unreached::possible_quorum(observed).filter(|_| is_unexplained)
+    if !is_unexplained {
+        return None;
+    }
+    unreached::possible_quorum(observed)
 }
 
 /// Withdraws an outage that has no evidence. The other servers' problems remain. Only a report may use

@@ -29,7 +29,11 @@ impl Context<'_> {
         let state = if pod.terminating {
             pod_state::kept_by(pod)
         } else {
-            pod_state::detail(pod).filter(|_| pod_failure::from_events(pod).is_none())
+            if pod_failure::from_events(pod).is_none() {
+                pod_state::detail(pod)
+            } else {
+                None
+            }
         };
         let warnings = self.evidence.warnings.get(name).unwrap_or(&pod.warnings);
         let current = warnings

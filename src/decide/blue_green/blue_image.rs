@@ -18,7 +18,10 @@ use crate::{
 /// The next step to restore blue's image in a rollback. Returns `None` in an upgrade, and once
 /// blue's template and pods have the old image again.
 pub(super) fn restored(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
-    let blue = sides.rising.set.filter(|_| sides.back)?;
+    if !sides.back {
+        return None;
+    }
+    let blue = sides.rising.set?;
     let run = world.run;
     let observed = world.observed;
     let is_wrong = |pod: &Pod| {

@@ -58,9 +58,11 @@ impl Halted<'_> {
         let own = match self.halt.cause {
             _ if diagnosis.is_lasting => {
                 // A blue/green rollback removes green, and with it a problem in green.
-                let rollback = self
-                    .rollback()
-                    .filter(|_| self.run.kind().changes_membership());
+                let rollback = if self.run.kind().changes_membership() {
+                    self.rollback()
+                } else {
+                    None
+                };
                 let resume = self.to_resume("When the cluster is healthy, run");
                 [resume].into_iter().chain(rollback).collect()
             }
@@ -323,12 +325,12 @@ impl Halted<'_> {
             // Suggest a restart: when the leader's pod exits, leadership moves as in a step-down.
             HaltReason::StepDownIgnored | HaltReason::StepDownFailed => {
                 let is_ignored = halt.reason == HaltReason::StepDownIgnored;
-                match pod.filter(|_| is_ignored || !self.has_leader()) {
-                    Some(pod) => then(
+                match pod {
+                    Some(pod) if is_ignored || !self.has_leader() => then(
                         vec![self.to_delete("To move leadership, restart this server", pod)],
                         THEN,
                     ),
-                    None => vec![self.to_resume(AFTER_THE_FIX)],
+                    _ => vec![self.to_resume(AFTER_THE_FIX)],
                 }
             }
             HaltReason::LockLost | HaltReason::LeaseLost => self.lock_lost(),
@@ -366,7 +368,11 @@ impl Halted<'_> {
             // The assessment reports no member's role while a blue/green run changes them.
             HaltReason::NotVoter => {
                 let members = observed.membership.known();
-                let pod = pod.filter(|_| run.kind().changes_membership());
+                let pod = if run.kind().changes_membership() {
+                    pod
+                } else {
+                    None
+                };
                 then(Vec::from_iter(pod.map(|it| promotion(it, members))), THEN)
             }
             HaltReason::BeyondTheDoor | HaltReason::NoWayBack => {
@@ -562,7 +568,10 @@ impl Halted<'_> {
                 .collect();
         }
         let pod = irreversible::pod_to_end_outage(run, observed);
-        let Some(pod) = pod.filter(|_| halt.reason == HaltReason::NoLeader) else {
+        if halt.reason != HaltReason::NoLeader {
+            return Vec::new();
+        }
+        let Some(pod) = pod else {
             return Vec::new();
         };
         // With `OnDelete`, delete the pod, because a partition would switch to `RollingUpdate`.
@@ -692,10 +701,8 @@ impl Halted<'_> {
         } = *self;
         let mut steps = Vec::new();
         // Skip `NotVoter`: kubectl shows nothing about Raft voters.
-        if let Some(pod) = halt
-            .pod
-            .as_ref()
-            .filter(|_| halt.reason != HaltReason::NotVoter)
+        if let Some(pod) = halt.pod.as_ref()
+            && halt.reason != HaltReason::NotVoter
         {
             let command = match (halt.reason, observed.set_of(pod)) {
                 (HaltReason::CannotLead | HaltReason::StepDownIgnored, _) => {

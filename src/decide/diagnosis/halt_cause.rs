@@ -136,7 +136,9 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
         diagnosis.clears_image = observed.pod(name).and_then(pod_failure::to_blame).is_some();
         // The run saw more than the assessment did, so look at the log of its pod directly.
         let seen = server_log::causes(context.log(name)).find(|it| explains(it.cause, halt.reason));
-        if let Some(seen) = seen.filter(|_| logged.is_none()) {
+        if let Some(seen) = seen
+            && logged.is_none()
+        {
             logged = Some((seen.cause, seen.what));
             let quoted = server_log::quotable(context.log(name), seen).into_iter();
             lines = quoted.map(|it| EvidenceLine::log(None, it)).collect();
@@ -161,9 +163,11 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
             halt.message = format!("{}; {}", halt.message, problem.message);
         }
         (_, Some((cause, what))) => {
-            let whose = main
-                .and_then(|it| it.pods.first())
-                .filter(|_| halt.pod.is_none());
+            let whose = if halt.pod.is_none() {
+                main.and_then(|it| it.pods.first())
+            } else {
+                None
+            };
             let whose =
                 whose.map_or_else(|| "its log".to_owned(), |pod| format!("the log of {pod}"));
             halt.message = format!("{}; {whose} shows that {what}", halt.message);

@@ -96,9 +96,11 @@ pub(crate) fn lacking_secret<'a>(observed: &'a Observation, servers: &[Server]) 
     let has_secret = servers
         .iter()
         .any(|it| it.next.seal_secret() != SealSecret::Declared);
-    let set = (observed.user_managed().and(observed.recorded_run()))
-        .and(observed.voters.known())
-        .filter(|_| has_secret);
+    let set = if has_secret {
+        (observed.user_managed().and(observed.recorded_run())).and(observed.voters.known())
+    } else {
+        None
+    };
     let pods = set.into_iter().flat_map(|set| {
         set.pods
             .iter()

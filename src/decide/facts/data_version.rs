@@ -149,7 +149,11 @@ pub(crate) fn downgraded_from(observed: &Observation, evidence: &Evidence) -> Op
                     .is_some_and(NodeView::is_unsealed)
         });
         let versions = up.filter_map(|it| image_version::of_pod(it, observed));
-        versions.max().filter(|_| !needs_volume(observed))
+        if needs_volume(observed) {
+            None
+        } else {
+            versions.max()
+        }
     };
     known(observed, evidence)
         .or_else(served)

@@ -25,19 +25,19 @@ pub(crate) fn reason(pod: &PodName, observed: &Observation) -> Option<String> {
 
 /// The pod that must be Ready before this missing one is created.
 pub(crate) fn holder<'a>(pod: &PodName, observed: &'a Observation) -> Option<&'a PodName> {
-    let set = observed
-        .voters
-        .known()
-        .filter(|_| observed.pod(pod).is_none())?;
+    if observed.pod(pod).is_some() {
+        return None;
+    }
+    let set = observed.voters.known()?;
     Some(&set.held_up_by(pod)?.pod.name)
 }
 
 /// Returns a server with data that waits for an emptied one, which in turn waits for a leader.
 pub(crate) fn deadlock(repair: &Repair, observed: &Observation) -> Option<PodName> {
-    let set = observed
-        .voters
-        .known()
-        .filter(|_| !super::leadership::is_claimed(observed))?;
+    if super::leadership::is_claimed(observed) {
+        return None;
+    }
+    let set = observed.voters.known()?;
     let empties = |step: &Step, pod: &PodName| {
         step.renews(pod) || *step == Step::SetAside { pod: pod.clone() }
     };

@@ -76,10 +76,11 @@ pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
 fn former_members(observed: &Observation) -> Vec<PodName> {
     let id = |pod: &PodName| observed.node(pod)?.health.known()?.cluster_id.as_deref();
     let own = sole_claimant(observed).and_then(|it| id(&it.pod.name));
-    let pods = observed
-        .voters
-        .known()
-        .filter(|_| own.is_some() && !members::are_changing(observed));
+    let pods = if own.is_some() && !members::are_changing(observed) {
+        observed.voters.known()
+    } else {
+        None
+    };
     pods.into_iter()
         .flat_map(Workload::pod_names)
         .filter(|it| id(it) == own && members::is_removed(it, observed))

@@ -110,11 +110,10 @@ pub(crate) fn address_by_ip<'a>(pod: &Pod, observed: &'a Observation) -> Option<
 
 /// Whether a server has no vote by design (`docs/facts/openbao.md` O24).
 pub(crate) fn is_permanent_non_voter(pod: &PodName, observed: &Observation) -> bool {
-    let Some(list) = observed
-        .membership
-        .known()
-        .filter(|_| !are_changing(observed))
-    else {
+    if are_changing(observed) {
+        return false;
+    }
+    let Some(list) = observed.membership.known() else {
         return false;
     };
     let listed = list.peer(pod).zip(list.autopilot.as_ref());

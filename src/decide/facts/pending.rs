@@ -263,9 +263,11 @@ pub(crate) fn next_restart(
         .pods
         .iter()
         .find(|it| !it.ready && image_version::of_pod(it, observed).as_ref() == Some(to));
-    let who = match failing.filter(|_| is_one_way(from, to)) {
-        Some(it) => format!("{} may recover at any time, and then", it.pod.name),
-        None => "the next pod that restarts".to_owned(),
+    let who = match failing {
+        Some(it) if is_one_way(from, to) => {
+            format!("{} may recover at any time, and then", it.pod.name)
+        }
+        _ => "the next pod that restarts".to_owned(),
     };
     let other = if lacks_only_flags {
         "accept it"

@@ -72,7 +72,9 @@ pub(crate) fn template_fault(
             .running
             .as_ref()
             .is_some_and(|it| !it.is_assumed && it.has_same_settings(&server.next));
-    if let Some(seal) = missing_seal(server, &removed(Feature::Seal)).filter(|_| !is_proven) {
+    if let Some(seal) = missing_seal(server, &removed(Feature::Seal))
+        && !is_proven
+    {
         let plugin = Plugin::new("kms", seal);
         return Some((
             format!("{version} does not include the {seal} seal, and no {plugin} is declared"),
@@ -96,8 +98,10 @@ pub(crate) fn template_fault(
 /// Returns `None` if part of the configuration is unknown, because that part can complete the rest.
 pub(crate) fn plugin_fault(config: &ServerConfig, version: &Version) -> Option<PluginFault> {
     let settings = &config.plugin_settings;
-    let mut stanzas = settings.stanzas.iter().filter(|_| config.gap.is_none());
-    stanzas.find_map(|stanza| {
+    if config.is_partial() {
+        return None;
+    }
+    settings.stanzas.iter().find_map(|stanza| {
         let Plugin { kind, name } = &stanza.plugin;
         let is_kms = kind == "kms" && version.line() >= (2, 6);
         let is_seal =
@@ -114,8 +118,11 @@ pub(crate) fn plugin_fault(config: &ServerConfig, version: &Version) -> Option<P
             .or_else(|| of_seal(stanza, settings, version).filter(|_| is_seal))
             .or_else(|| of_catalog_entry(stanza, settings).filter(|_| kind != "kms"))
             .or_else(|| {
-                of_download(stanza, settings, version)
-                    .filter(|_| is_seal || !settings.tolerates_failed_download)
+                if is_seal || !settings.tolerates_failed_download {
+                    of_download(stanza, settings, version)
+                } else {
+                    None
+                }
             })?;
         Some(PluginFault {
             plugin: stanza.plugin.clone(),

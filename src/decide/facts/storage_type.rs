@@ -14,7 +14,10 @@ pub(crate) fn other_than_raft(observed: &Observation) -> Option<&str> {
     let types: Vec<&str> = nodes()
         .filter_map(|node| node.health.known()?.storage.as_deref())
         .collect();
-    types.first().copied().filter(|_| !types.contains(&"raft"))
+    if types.contains(&"raft") {
+        return None;
+    }
+    types.first().copied()
 }
 
 /// Like [`other_than_raft`], but also knows the storage of servers that are empty or down.

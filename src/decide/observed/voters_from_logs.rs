@@ -42,7 +42,11 @@ pub fn newest<'l>(lines: impl IntoIterator<Item = &'l str>, pods: &[PodName]) ->
 pub fn learn(history: &mut History, listed: Listed, at: Timestamp, now: Duration) -> bool {
     let ago = |(_, led): &(PodName, Duration)| now.saturating_sub(*led);
     let told = history.last_led.as_ref().map(ago);
-    let told = told.filter(|_| history.members.is_some());
+    let told = if history.members.is_some() {
+        told
+    } else {
+        None
+    };
     let is_newer = told.is_none_or(|ago| listed.at.duration_until(at).unsigned_abs() < ago);
     let is_new = is_newer && history.members.as_ref() != Some(&listed.members);
     if is_new {

@@ -67,7 +67,9 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         && cluster.is_locked_for_upgrade()
         && !paused
         && !world.history.begun;
-    if let Some(decision) = lock(world, cluster).filter(|_| !pauses_first) {
+    if let Some(decision) = lock(world, cluster)
+        && !pauses_first
+    {
         return Some(decision);
     }
     if world.history.begun {

@@ -88,10 +88,10 @@ pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
 /// status has a phase and the spec lacks the target, the spec was changed afterwards.
 #[must_use]
 pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
-    let colours = run
-        .blue_green
-        .as_ref()
-        .filter(|_| run.abandoned.is_none())?;
+    if run.abandoned.is_some() {
+        return None;
+    }
+    let colours = run.blue_green.as_ref()?;
     let status = cluster.status.blue_green.as_ref()?;
     let under_way = !status.is_idle() && status.green_revision.as_ref() == Some(&colours.green);
     // Accept a missing `spec.image` after a takeover: an upgrade that the operator started does not

@@ -73,7 +73,10 @@ pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) 
 /// Why the operator has to render the template. Returns `None` if it does not have to, or if the
 /// user waived that.
 pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
-    needed(run, observed, to).filter(|_| !is_waived(run))
+    if is_waived(run) {
+        return None;
+    }
+    needed(run, observed, to)
 }
 
 /// Whether the operator refuses to upgrade between the run's versions. If so, it renders no

@@ -67,7 +67,10 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
 
 /// The write that a stopping run still owes for the pods that it has printed as `done`.
 pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
-    let cluster = in_progress(world).filter(|_| world.history.published.is_some())?;
+    if world.history.published.is_none() {
+        return None;
+    }
+    let cluster = in_progress(world)?;
     let stored = &cluster.status.upgrade.as_ref()?.completed_pods;
     let voters = world.observed.voters.known()?;
     let added = voters

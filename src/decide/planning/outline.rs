@@ -39,8 +39,11 @@ pub(crate) fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> P
     let servers = survey.servers();
     let plan = steps(run, survey, order_reason);
     Plan {
-        step_down_fallback: hung_step_down::in_plan(run, &survey.observed)
-            .filter(|_| plan.leader_moves > 0),
+        step_down_fallback: if plan.leader_moves > 0 {
+            hung_step_down::in_plan(run, &survey.observed)
+        } else {
+            None
+        },
         config_changes: changes(to_be_replaced(servers, run, &survey.observed)),
         client_impact: if downtime::is_unavoidable(run) {
             Some("the cluster has no quorum and serves no requests while a pod restarts".to_owned())
@@ -115,7 +118,9 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         draft.write_strategy("restore the update strategy", &reference);
         draft.write("remove the run record", on_lease(&reference));
         let owner = observed.cluster.known().and_then(Cluster::template_owner);
-        if let Some(owner) = owner.filter(|_| run.kind() == RunKind::ChartSetImage) {
+        if let Some(owner) = owner
+            && run.kind() == RunKind::ChartSetImage
+        {
             draft.add_step(owner.values_to_change(&run.target.image));
         }
     }
@@ -142,7 +147,11 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
             expected_moves(order, ordinal, run.target.replicas)
         },
         steps: draft.steps,
-        point_of_no_return: draft.point_of_no_return.filter(|_| !has_passed_it),
+        point_of_no_return: if has_passed_it {
+            None
+        } else {
+            draft.point_of_no_return
+        },
         colours: None,
         waivers: run.waivers.clone(),
         config_changes: Vec::new(),
@@ -336,10 +345,11 @@ impl Draft<'_> {
         let ordinals = self.ordinals(kind, workload);
         // A leader that already runs the target needs no step-down.
         let is_led_by_the_new = self.leader.is_some_and(|leader| self.is_done(leader));
-        let last = ordinals
-            .last()
-            .copied()
-            .filter(|_| kind == Pool::Voters && !is_led_by_the_new);
+        let last = if kind == Pool::Voters && !is_led_by_the_new {
+            ordinals.last().copied()
+        } else {
+            None
+        };
         for ordinal in ordinals {
             let pod = PodName::of(&workload.name, ordinal);
             let done = workload
@@ -374,7 +384,11 @@ impl Draft<'_> {
             let evicted = !self.descends() && kind == Pool::Voters && self.is_passed_over(ordinal);
             let is_deleted =
                 !self.descends() && downtime::removal(run, self.observed) == ReleaseBy::Deletion;
-            let budget = self.observed.budget.as_ref().filter(|_| is_deleted);
+            let budget = if is_deleted {
+                self.observed.budget.as_ref()
+            } else {
+                None
+            };
             let how = budget.map_or_else(String::new, |budget| {
                 let name = &budget.name;
                 format!(

@@ -156,7 +156,9 @@ impl<'a> Draft<'a> {
                  unchanged up to this point"
             ));
         }
-        if let Some(hook) = self.hook.filter(|_| colours.hook_passed_at.is_none()) {
+        if let Some(hook) = self.hook
+            && colours.hook_passed_at.is_none()
+        {
             let image = &hook.image;
             let limit = hook.timeout.as_secs();
             self.write(

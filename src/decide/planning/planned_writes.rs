@@ -199,7 +199,9 @@ fn of_blue_green(
     }
     let resource = observed.cluster.known();
     let hook = resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref());
-    if let Some(hook) = hook.filter(|_| run.abandoned.is_none()) {
+    if let Some(hook) = hook
+        && run.abandoned.is_none()
+    {
         writes.push(Action::RunHook {
             image: hook.image.clone(),
         });

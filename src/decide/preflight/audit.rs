@@ -74,17 +74,16 @@ pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
         .known()?
         .iter()
         .find(|it| it.pod == leader)?;
-    let gap = server
-        .running
-        .as_ref()?
-        .gap
-        .as_ref()
-        .filter(|_| !server.changed_since_start.is_empty());
-    let declared = server
-        .running
-        .as_ref()
-        .filter(|_| gap.is_none())
-        .map(|it| &it.audit);
+    let gap = if server.changed_since_start.is_empty() {
+        None
+    } else {
+        server.running.as_ref()?.gap.as_ref()
+    };
+    let declared = if gap.is_none() {
+        server.running.as_ref().map(|it| &it.audit)
+    } else {
+        None
+    };
     let table = preflight.survey.audit_table.as_ref();
     let mut comparison = Comparison::default();
     for device in &server.next.audit {
@@ -156,12 +155,10 @@ pub(super) fn must_be_tried(
     preflight: &Preflight<'_>,
     comparison: &Comparison,
 ) -> BTreeSet<String> {
-    comparison
-        .new
-        .iter()
-        .filter(|_| is_irreversible(preflight))
-        .cloned()
-        .collect()
+    if !is_irreversible(preflight) {
+        return BTreeSet::new();
+    }
+    comparison.new.clone()
 }
 
 pub(super) fn devices(preflight: &Preflight<'_>) -> Finding {

@@ -51,7 +51,9 @@ pub(super) fn link(preflight: &Preflight<'_>, problems: &Problems, findings: &mu
         block(CheckId::AuthNotRoot, &|id| id.needs(Need::Login));
     }
     // These two checks need a response from the standbys, even if the leader and the login work.
-    if let Some(cause) = servers.filter(|_| survey.idle_entry.known().is_some()) {
+    if let Some(cause) = servers
+        && survey.idle_entry.known().is_some()
+    {
         block(cause, &|id| id == CheckId::BaoStandbyForwards);
     }
     if let Some(cause) = servers {

@@ -23,9 +23,11 @@ pub(super) fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
             ours.into_iter()
                 .find(|revision| revision.statefulset(name) == voters.name)
         });
-        let selected = named
-            .and_then(Revision::controller_revision)
-            .filter(|_| !preflight.resuming);
+        let selected = if preflight.resuming {
+            None
+        } else {
+            named.and_then(Revision::controller_revision)
+        };
         let mut pods = voters.pods.iter();
         if let Some(pod) = pods.find(|pod| selected.is_some_and(|it| pod.revision != it)) {
             let message = format!(

@@ -200,7 +200,9 @@ pub(super) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Findin
         .filter(|status| !status.is_idle())
         .and_then(|status| status.phase.as_ref());
     let ours = preflight.resuming && preflight.run.kind().changes_membership();
-    if let Some(phase) = blue_green.filter(|_| ours) {
+    if let Some(phase) = blue_green
+        && ours
+    {
         return Finding::pass(
             ID,
             format!("the run continues the upgrade from phase {phase}"),

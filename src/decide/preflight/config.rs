@@ -174,7 +174,9 @@ pub(super) fn differences(preflight: &Preflight<'_>) -> Finding {
             return finding;
         }
         let partial = idle::partial_release(self::servers(preflight));
-        if let Some(warning) = partial.filter(|_| !preflight.intent.subject.is_proposed()) {
+        if let Some(warning) = partial
+            && !preflight.intent.subject.is_proposed()
+        {
             return doubt::raise(preflight, warning);
         }
         let changes = changes(servers.iter().copied());

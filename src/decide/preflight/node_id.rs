@@ -50,7 +50,11 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
     }
     // If the new ID contains an unresolved placeholder, compare it with the running configuration
     // instead of the ID that Raft lists.
-    let listed = listed.filter(|_| next.is_none_or(|id| !id.contains(['$', '<'])));
+    let listed = if next.is_none_or(|id| !id.contains(['$', '<'])) {
+        listed
+    } else {
+        None
+    };
     let keeps = match (next, listed) {
         (Some(next), Some(listed)) => next == listed,
         // Without a configured ID, the server keeps its ID only if it generated that ID itself: a

@@ -358,7 +358,9 @@ pub(super) fn standby_reads(preflight: &Preflight<'_>) -> Finding {
     let Some(next) = next else {
         return Finding::skipped(ID, "the configuration is unknown; see bao.auto-unseal");
     };
-    if let Some(gap) = next.gap.as_ref().filter(|_| !is_off) {
+    if let Some(gap) = next.gap.as_ref()
+        && !is_off
+    {
         return Finding::skipped(ID, format!("disable_standby_reads is unknown: {gap}"));
     }
     let told =

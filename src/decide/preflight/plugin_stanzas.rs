@@ -62,7 +62,8 @@ fn warning(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         return Some(for_gap(preflight, gap, usual));
     }
     let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none();
-    if let Some(fault) = startup::next_fault(server, &run.from, observed).filter(|_| can_roll_back)
+    if let Some(fault) = startup::next_fault(server, &run.from, observed)
+        && can_roll_back
     {
         let message = format!(
             "{} cannot start with the new configuration: {}. An old pod stays down if its \
@@ -80,10 +81,10 @@ fn warning(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
             .stanzas
             .iter()
             .any(|it| matches!(it.binary, Binary::Image { .. }));
-    let directory = next
-        .directory
-        .as_ref()
-        .filter(|_| is_new && downloads && next.folder.contents == Contents::Image)?;
+    if !is_new || !downloads || next.folder.contents != Contents::Image {
+        return None;
+    }
+    let directory = next.directory.as_ref()?;
     Some(
         Finding::warn(
             ID,

@@ -58,8 +58,10 @@ pub(crate) fn without_change(assessment: &Assessment, waivers: &[Waiver]) -> Vec
 
 /// The pod that is not Ready, and that this run replaces first.
 pub(super) fn cured_pod<'a>(preflight: &Preflight<'a>) -> Option<&'a Pod> {
+    if preflight.run.from != preflight.run.target.version {
+        return None;
+    }
     pod_failure::curable_voter(&preflight.survey.observed)
-        .filter(|_| preflight.run.from == preflight.run.target.version)
 }
 
 /// Whether a container keeps failing beside a server that can work.

@@ -52,7 +52,10 @@ fn unheard(observed: &Observation) -> impl Iterator<Item = (String, String)> {
         .flat_map(|workload| &workload.pods)
         .filter_map(|pod| {
             let node = observed.node(&pod.pod.name)?;
-            let why = node.health.unknown().filter(|_| pod.ready)?;
+            if !pod.ready {
+                return None;
+            }
+            let why = node.health.unknown()?;
             Some((pod.pod.name.to_string(), why.to_owned()))
         })
 }

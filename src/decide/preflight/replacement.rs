@@ -49,10 +49,13 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
 
 /// The finding without a trial. The design of a trial replaces it.
 pub(super) fn untested(preflight: &Preflight<'_>) -> Finding {
-    let all = preflight.survey.replacements().iter();
-    let changes = all
-        .filter(|_| preflight.run.abandoned.is_none())
-        .flat_map(|it| &it.changes);
+    let is_rollback = preflight.run.abandoned.is_some();
+    let all = if is_rollback {
+        &[]
+    } else {
+        preflight.survey.replacements()
+    };
+    let changes = all.iter().flat_map(|it| &it.changes);
     let finding = coverage::finding(changes, doubt::has_spare(preflight), None);
     if finding.verdict == Verdict::Pass {
         return finding;

@@ -213,7 +213,9 @@ pub(super) fn namespaces(preflight: &Preflight<'_>) -> Finding {
         Finding::fail(ID, format!("{own}; the restart would seal them"))
             .steps(without_key_holders(preflight))
             .needs(MissingFlag::WaitForUnseal)
-    } else if let Some(unchecked) = seals.unchecked().filter(|_| is_unwatched) {
+    } else if let Some(unchecked) = seals.unchecked()
+        && is_unwatched
+    {
         Finding::unknown(ID, unchecked).into_doubt()
     } else if let Some(unchecked) = seals.unchecked() {
         let known = (!paths.is_empty()).then(|| format!("; {own}"));

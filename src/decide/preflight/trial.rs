@@ -136,10 +136,11 @@ fn changes_setup_of_leader(preflight: &Preflight<'_>) -> bool {
 /// Whether the change has a part that a trial can fail with, and that no earlier command has checked.
 fn changes_setting(preflight: &Preflight<'_>) -> bool {
     let stored = preflight.survey.observed.recorded_run();
-    let was_checked = stored.filter(|_| preflight.resuming).is_some_and(|it| {
-        it.target.revision == preflight.run.target.revision
-            && it.target.config_written_at == config_written_at(preflight.survey.servers())
-    });
+    let was_checked = preflight.resuming
+        && stored.is_some_and(|it| {
+            it.target.revision == preflight.run.target.revision
+                && it.target.config_written_at == config_written_at(preflight.survey.servers())
+        });
     let mut changes = preflight
         .survey
         .replacements()

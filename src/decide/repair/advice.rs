@@ -83,7 +83,11 @@ pub(crate) fn to_end(
     {
         return vec![
             abandon_node(repair, cluster, |pod| {
-                observed.pod(pod)?.node.as_ref().filter(|_| is_lost(&pod))
+                if is_lost(&pod) {
+                    observed.pod(pod)?.node.as_ref()
+                } else {
+                    None
+                }
             }),
             NextStep::run("If it returns, continue", repair.command(cluster)),
         ];
@@ -137,9 +141,11 @@ pub(crate) fn report(repair: Option<&Repair>, before: &View) -> Report {
         backup: repair.backup.clone(),
         later_backups: repair.later_backups.clone(),
         unchecked: Vec::new(),
-        destination: (repair.volumes.first())
-            .filter(|_| repair.goal == Goal::Migrate)
-            .map(|it| Store::new(StoreKind::Raft, &it.path)),
+        destination: if repair.goal == Goal::Migrate {
+            (repair.volumes.first()).map(|it| Store::new(StoreKind::Raft, &it.path))
+        } else {
+            None
+        },
     }
 }
 
@@ -407,19 +413,24 @@ fn return_to_old_files(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
              directory to an isolated server",
         )
     }));
-    for volume in repair.volumes.iter().filter(|_| can_return) {
-        let pod = &volume.pod;
-        steps.push(NextStep::run(
-            format!("Only to return to the old data, swap the files of {pod}"),
-            swap(cluster, volume, &repair.directory()),
-        ));
+    if can_return {
+        for volume in repair.volumes.iter() {
+            let pod = &volume.pod;
+            steps.push(NextStep::run(
+                format!("Only to return to the old data, swap the files of {pod}"),
+                swap(cluster, volume, &repair.directory()),
+            ));
+        }
     }
-    let old = repair.image.as_ref().filter(|_| {
-        repair
-            .pins
-            .as_ref()
-            .is_none_or(|it| it.image != repair.image)
-    });
+    let old = if repair
+        .pins
+        .as_ref()
+        .is_none_or(|it| it.image != repair.image)
+    {
+        repair.image.as_ref()
+    } else {
+        None
+    };
     let image = old
         .map(|it| format!("set the image {it} again, and "))
         .unwrap_or_default();
@@ -524,7 +535,9 @@ pub(crate) fn after_success(
                 .merge_patch(&patch),
         )
     }));
-    if let Some(run) = run.filter(|_| !repair.has_reinitialized()) {
+    if let Some(run) = run
+        && !repair.has_reinitialized()
+    {
         steps.insert(
             0,
             NextStep::run("To finish the upgrade", run.resume_command(cluster)),

@@ -311,10 +311,11 @@ pub(super) fn template_fits_config(
 ) -> Result<(), Refusal> {
     let cluster = view.observed.user_managed();
     // A migration always changes the configuration, and checks the partition itself.
-    let servers = view
-        .servers
-        .known()
-        .filter(|_| !matches!(goal, Goal::Migrate | Goal::Use { .. } | Goal::Cancel));
+    let servers = if matches!(goal, Goal::Migrate | Goal::Use { .. } | Goal::Cancel) {
+        None
+    } else {
+        view.servers.known()
+    };
     let mut held = servers
         .into_iter()
         .flatten()
@@ -351,7 +352,10 @@ pub(super) fn keeps_image(
     let set_tag = || {
         let cluster = view.observed.user_managed()?;
         let server = view.servers.known()?.first()?;
-        let tag = image::tag(now).filter(|_| image::repository(now) == image::repository(next))?;
+        if image::repository(now) != image::repository(next) {
+            return None;
+        }
+        let tag = image::tag(now)?;
         Some(Release { cluster, server }.set_tag("To keep that version", tag))
     };
     let step = set_tag().unwrap_or_else(|| {

@@ -154,17 +154,20 @@ impl View {
 
     /// Whether a server may be running although it does not respond.
     pub(crate) fn is_unreached(&self, name: &PodName) -> bool {
-        let pod = self.observed.pod(name).filter(|_| !self.responds(name));
+        let pod = if self.responds(name) {
+            None
+        } else {
+            self.observed.pod(name)
+        };
         pod.is_some_and(|it| unreached::may_run(it, &self.observed)) && !self.is_node_off(name)
     }
 
     /// The node of a server, if both have stopped responding.
     fn lost_node(&self, pod: &PodName) -> Option<&String> {
-        self.observed
-            .pod(pod)?
-            .node
-            .as_ref()
-            .filter(|_| self.condition(pod) == Some(ProblemId::NodeLost))
+        if self.condition(pod) != Some(ProblemId::NodeLost) {
+            return None;
+        }
+        self.observed.pod(pod)?.node.as_ref()
     }
 
     /// The user's statement counts only for a node that Kubernetes has also lost.

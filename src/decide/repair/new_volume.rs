@@ -193,11 +193,11 @@ impl Refusal {
                 volume.claim
             ));
         }
-        let cluster = view
-            .observed
-            .cluster
-            .known()
-            .filter(|_| request.goal.replaced().contains(&volume.pod));
+        let cluster = if request.goal.replaced().contains(&volume.pod) {
+            view.observed.cluster.known()
+        } else {
+            None
+        };
         self.steps(cluster.map(|it| {
             NextStep::run(
                 "To use a new volume instead, and retain the old one",

@@ -157,7 +157,9 @@ pub(super) fn unknown(repair: &Repair, set: &Workload, view: &View) -> Option<St
     let failed_read = gaps.find(|it| matches!(it, Gap::Unreadable(_)));
     if let Some(why) = view.servers.unknown() {
         Some(format!("cannot read the configuration: {why}"))
-    } else if let Some(gap) = failed_read.filter(|_| paths(repair, view).is_err()) {
+    } else if let Some(gap) = failed_read
+        && paths(repair, view).is_err()
+    {
         Some(format!("cannot read the configuration: {gap}"))
     } else if let Some(why) = view.claims.values().find_map(Fact::unknown) {
         Some(format!("cannot read the claims: {why}"))
@@ -285,8 +287,11 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
         "the pod template has {now}, but the data belongs to {expected}, and a repair does not \
          change versions"
     ));
-    let tag = tag(expected)
-        .filter(|_| repository(expected) == repository(now) && !expected.contains('@'));
+    let tag = if repository(expected) == repository(now) && !expected.contains('@') {
+        tag(expected)
+    } else {
+        None
+    };
     let change = match tag {
         Some(tag) => format!("Set server.image.tag to {tag} in your values"),
         None => format!("Set the image to {expected} in your values"),

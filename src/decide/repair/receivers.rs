@@ -142,7 +142,10 @@ pub(super) fn add_steps(
     for volume in repair.volumes.iter().filter(|it| pods.contains(&it.pod)) {
         let pod = &volume.pod;
         let why = new_volume::reason(volume, request, view);
-        let Some(why) = why.filter(|_| is_given_up(pod, repair, request, view)) else {
+        if !is_given_up(pod, repair, request, view) {
+            continue;
+        }
+        let Some(why) = why else {
             continue;
         };
         if !repair.reinitializes() {

@@ -21,7 +21,11 @@ pub(super) enum Data {
 
 pub(super) fn data(pod: &PodName, repair: &Repair, view: &View) -> Data {
     let is_initialized = view.health(pod).is_some_and(|it| it.initialized);
-    let shares = view.shares.get(pod).filter(|_| is_initialized);
+    let shares = if is_initialized {
+        view.shares.get(pod)
+    } else {
+        None
+    };
     let has_our_shares = shares.map(|it| Some(*it) == repair.temporary_shares);
     let Some(marker) = &repair.marker else {
         return match has_our_shares {

@@ -153,9 +153,13 @@ impl Beginning<'_> {
             _ => cluster.spec.image.clone().or_else(|| old_image(observed)),
         };
         // The template has the operator's choice. Admission can give the pods another repository.
-        let default_repository = (observed.voters.known())
-            .filter(|_| cluster.platform().is_reconciled() && cluster.spec.image.is_none())
-            .and_then(|it| Some(repository(it.image.as_deref()?).to_owned()));
+        let default_repository =
+            if cluster.platform().is_reconciled() && cluster.spec.image.is_none() {
+                (observed.voters.known())
+                    .and_then(|it| Some(repository(it.image.as_deref()?).to_owned()))
+            } else {
+                None
+            };
         let superseded = declared.filter(|it| *it != from && *it != version);
         RunRecord {
             from_image,

@@ -102,7 +102,10 @@ pub(crate) fn refuse_doubtful_spec(
     let field = (doubtful.into_iter())
         .find(|(field, is_fatal)| *is_fatal || has_no_spare && pending.fields.contains(*field));
     let has_leader = (cluster.status.active_leader.as_ref()).is_some_and(|it| !it.is_empty());
-    let Some((field, _)) = field.filter(|_| has_leader && unpauses(cluster)) else {
+    if !has_leader || !unpauses(cluster) {
+        return Ok(());
+    }
+    let Some((field, _)) = field else {
         return Ok(());
     };
     Err(Refusal::new(format!(

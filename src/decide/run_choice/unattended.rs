@@ -79,12 +79,11 @@ pub(super) fn admit(
 /// The UIDs of the sealed pods that an unfinished run replaces again, once a trial has shown that their
 /// successors can unseal.
 pub(crate) fn to_retry(policy: &Policy, facts: Facts<'_>) -> Vec<String> {
-    let is_due = policy.is_unattended() && facts.beginning.observed.recorded_cure().is_none();
+    if !policy.is_unattended() || facts.beginning.observed.recorded_cure().is_some() {
+        return Vec::new();
+    }
     let pods = cure::lacking_secret(facts.beginning.observed, facts.evidence.servers());
-    pods.iter()
-        .filter(|_| is_due)
-        .map(|it| it.pod.uid.clone())
-        .collect()
+    pods.iter().map(|it| it.pod.uid.clone()).collect()
 }
 
 pub(super) fn replace_again(run: &mut RunRecord, uids: Vec<String>, observed: &Observation) {
@@ -193,7 +192,9 @@ pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
             == Some(&observed.voters.known()?.update_revision)
             && config_written_at(servers) <= halt.config_written_at.or(Some(halt.at));
         is_kept.then_some((&halt.reason, &halt.message))?
-    } else if let Some(halt) = halt.filter(|_| asks_for_target(run, cluster)) {
+    } else if let Some(halt) = halt
+        && asks_for_target(run, cluster)
+    {
         (&halt.reason, &halt.message)
     } else {
         // An earlier release has only set this condition, which the operator resets after any edit.

@@ -108,8 +108,10 @@ pub fn nodes_unseen(observed: &Observation) -> Option<String> {
     }
     let is_up = |pod: &&Pod| pod.ready && !pod.terminating;
     let ready = voters.pods.iter().filter(is_up).count();
-    why.filter(|_| ready >= quorum(voters.replicas as usize))
-        .map(|why| format!("no server responds: {why}"))
+    if ready < quorum(voters.replicas as usize) {
+        return None;
+    }
+    why.map(|why| format!("no server responds: {why}"))
 }
 
 /// Whether the observation is complete enough to evaluate the cluster's health.

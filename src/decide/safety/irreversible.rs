@@ -240,7 +240,10 @@ pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) 
     let all = voters.pods.len() == voters.replicas as usize && voters.pods.iter().all(is_old);
     let stranded = run.kind().replaces_pods() && has_begun && all;
     let last = voters.pods.iter().max_by_key(|pod| pod.ordinal);
-    last.filter(|_| stranded)
+    if !stranded {
+        return None;
+    }
+    last
 }
 
 /// Halts if the target version can no longer become leader. Each pod moved to that version would

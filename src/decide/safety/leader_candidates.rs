@@ -199,12 +199,16 @@ pub(crate) fn suspect<'a>(reason: HaltReason, world: &World<'a>) -> Option<&'a P
         return None;
     }
     let stranded = irreversible::pod_to_end_outage(world.run, world.observed);
-    if let Some(pod) = stranded.filter(|_| reason == HaltReason::NoLeader) {
+    if let Some(pod) = stranded
+        && reason == HaltReason::NoLeader
+    {
         return Some(&pod.pod.name);
     }
     // The step-down is still pending, so the cause is whatever is keeping the leader busy.
     let pending = world.history.pending_step_down();
-    if let Some(pending) = pending.filter(|_| reason == HaltReason::StepDownFailed) {
+    if let Some(pending) = pending
+        && reason == HaltReason::StepDownFailed
+    {
         return world.pod(&pending.node.name).map(|pod| &pod.pod.name);
     }
     let asked = &world.history.step_downs.last()?.node;

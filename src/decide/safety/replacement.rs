@@ -146,8 +146,11 @@ pub(crate) fn finding(all: &[Replacement], situation: Situation) -> Finding {
 /// The evidence that a replacement may not exist. A drain has its own check, and ends without a commit.
 pub(crate) fn doubt(replacement: &Replacement, situation: Situation) -> Option<Finding> {
     let is_rejected = matches!(&replacement.scheduling, Scheduling::Rejected { why, .. } if *why != Rejection::Cordoned);
-    admission(replacement, situation)
-        .or_else(|| scheduling(replacement, situation).filter(|_| is_rejected))
+    let refused = admission(replacement, situation);
+    if refused.is_none() && is_rejected {
+        return scheduling(replacement, situation);
+    }
+    refused
 }
 
 fn admission(replacement: &Replacement, situation: Situation) -> Option<Finding> {

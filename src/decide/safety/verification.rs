@@ -48,7 +48,11 @@ pub(crate) fn due(
     let pending = |phase| (!recent.clone().any(|it| it.phase == phase)).then(|| point(phase));
     let step = step(decision, world);
     if world.run.abandoned.is_some() {
-        return pending(VerifyPhase::End).filter(|_| step == Some(Step::Completes));
+        return if step == Some(Step::Completes) {
+            pending(VerifyPhase::End)
+        } else {
+            None
+        };
     }
     if !resumed && passed.is_empty() && matches!(decision, Decision::Act(_)) {
         return Some(point(VerifyPhase::Start));

@@ -69,7 +69,10 @@ pub(crate) fn hold_between_pods(world: &World<'_>, set: &Workload) -> Option<Act
         && partition < set.replicas
         && set.pod(partition).is_none_or(is_leaving)
         && set.outdated().all(|pod| pod.ordinal <= partition);
-    hold(world).filter(|_| !is_replacing)
+    if is_replacing {
+        return None;
+    }
+    hold(world)
 }
 
 /// Replaces a pod that is below the partition, given that its `eviction` is allowed.

@@ -45,8 +45,9 @@ pub(crate) fn next(world: &World<'_>, set: &Workload, pods: &[PodName]) -> Optio
         if gates::is_new(pod, set, run) || pod.terminating {
             is_starting |= pod.terminating || !(awaits_keys || pod.ready && is_unsealed);
             sealed = sealed.or(awaits_keys.then_some(name));
-            blockers
-                .extend(gates::version_trouble(pod, run, observed).filter(|_| !pod.terminating));
+            if !pod.terminating {
+                blockers.extend(gates::version_trouble(pod, run, observed));
+            }
         } else if world.history.released.contains_key(&pod.pod.uid) {
             is_starting = true;
             blockers.push(Blocker::AwaitingReplacement { pod: name.clone() });
@@ -68,7 +69,10 @@ pub(crate) fn next(world: &World<'_>, set: &Workload, pods: &[PodName]) -> Optio
             world.history,
         ));
     }
-    if let Some(pod) = sealed.filter(|_| !is_starting && !unseal::is_manual(run)) {
+    if let Some(pod) = sealed
+        && !is_starting
+        && !unseal::is_manual(run)
+    {
         let message = format!("the new pod {pod} waits for its unseal keys");
         return Some(Decision::Halt(
             Halt::new(HaltReason::Sealed, message).about(pod),

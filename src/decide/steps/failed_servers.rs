@@ -84,11 +84,10 @@ pub(super) fn next(
             .pods
             .iter()
             .all(|it| failing(it) == Some(Failing::ToStart));
-        let pod = &old
-            .first()
-            .filter(|_| none_starts && waited >= ELECTION)?
-            .pod
-            .name;
+        if !none_starts || waited < ELECTION {
+            return None;
+        }
+        let pod = &old.first()?.pod.name;
         let message = format!(
             "there is no leader, and the rollback keeps {pod}, because its newer server may have \
              led"

@@ -107,10 +107,10 @@ pub(crate) fn warning(world: &World<'_>, decision: &Decision) -> Option<String> 
 /// respond while a quorum of upgraded voters name it as their leader. It may be stuck in a
 /// step-down that an earlier baoctl process requested.
 pub(crate) fn suspect<'a>(run: &RunRecord, observed: &'a Observation) -> Option<&'a Pod> {
-    let set = observed
-        .voters
-        .known()
-        .filter(|_| run.kind().replaces_pods())?;
+    if !run.kind().replaces_pods() {
+        return None;
+    }
+    let set = observed.voters.known()?;
     let answer = |pod: &Pod| observed.node(&pod.pod.name)?.leader.known();
     let (old, new): (Vec<&Pod>, Vec<&Pod>) =
         (set.pods.iter()).partition(|pod| !gates::is_new(pod, set, run));

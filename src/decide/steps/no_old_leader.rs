@@ -45,8 +45,10 @@ pub(crate) fn needs_logs(world: &World<'_>) -> bool {
 /// been leader.
 fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
     let run = world.run;
+    if run.abandoned.is_none() || !run.kind().replaces_pods() {
+        return None;
+    }
     irreversible::may_have_led(run, world.observed)
-        .filter(|_| run.abandoned.is_some() && run.kind().replaces_pods())
 }
 
 /// Keeps a rollback from reverting the template while there is no leader, because only the new
@@ -76,7 +78,10 @@ pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
 /// The next action to upgrade one voter so that it can become leader. Returns `None` if that is not
 /// needed or not possible; a run without a leader then times out and prints the manual fix.
 pub(crate) fn next(world: &World<'_>) -> Option<Decision> {
-    let (pod, set) = candidate(world).filter(|_| world.history.stranded.confirmed)?;
+    if !world.history.stranded.confirmed {
+        return None;
+    }
+    let (pod, set) = candidate(world)?;
     let run = world.run;
     if irreversible::is_ahead(run, world.observed) {
         // First record that the new version has led, as the logs show, so that later runs refuse a
@@ -171,5 +176,8 @@ fn blocking_election<'w>(world: &World<'w>) -> Option<&'w Pod> {
         && irreversible::is_leaderless(observed)
         && world.now.saturating_sub(since) >= LEADERLESS_FOR
         && (old.clone().count() >= 2 || !voters.pods.iter().any(gave_up));
-    old.max_by_key(|pod| pod.ordinal).filter(|_| is_stuck)
+    if !is_stuck {
+        return None;
+    }
+    old.max_by_key(|pod| pod.ordinal)
 }

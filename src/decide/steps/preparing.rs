@@ -32,7 +32,7 @@ pub(crate) fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
     let voters = world.observed.voters.known();
     let is_pending = voters.is_some_and(|voters| !run.target.is_image(voters.image.as_deref()));
     if is_completed(run, cluster) && !is_pending {
-        return snapshot(world).filter(|_| run.took_over);
+        return if run.took_over { snapshot(world) } else { None };
     }
     if let Some(decision) = snapshot(world) {
         return Some(decision);

@@ -329,8 +329,11 @@ fn success(coverage: &Coverage, design: &Design, assignment: &Assignment) -> Fin
                 .destinations
                 .iter()
                 .find(|it| it.destination.purpose == Purpose::Seal);
-            let unproven =
-                service.filter(|_| assignment.leaves_shamir && !coverage::proves_seal(design));
+            let unproven = if assignment.leaves_shamir && !coverage::proves_seal(design) {
+                service
+            } else {
+                None
+            };
             untried.extend(unproven.zip(design.restriction.as_ref()).map(|(it, why)| {
                 format!("whether a real server reaches {} ({why})", it.destination)
             }));

@@ -58,7 +58,10 @@ pub(crate) fn missing_directory<'a>(error: &str, design: &'a Design) -> Option<&
             .any(|it| error.contains(&format!("{file}{it}")))
     };
     let directory = design.empty_directories.iter().find(names);
-    let directory = directory.filter(|_| !design.missing_files.iter().any(is_real))?;
+    if design.missing_files.iter().any(is_real) {
+        return None;
+    }
+    let directory = directory?;
     error
         .to_lowercase()
         .contains("no such file")
@@ -160,10 +163,8 @@ pub(crate) fn judge_shared_failure(
 ) -> Outcome {
     const SHARED: &str = "with the running image and configuration too";
     let error = symptom.evidence.join(" ");
-    if let Some(name) = design
-        .omitted_supplier
-        .as_ref()
-        .filter(|_| error.contains("signed by unknown authority"))
+    if let Some(name) = design.omitted_supplier.as_ref()
+        && error.contains("signed by unknown authority")
     {
         return Outcome::NotRun(format!(
             "it lacks container {name}, which can supply a CA, and fails {SHARED} ({error})"
@@ -281,7 +282,11 @@ pub(crate) fn of_pod(
     };
     let not_started = || limit(format!("its pod does not start ({message})"));
     let Some(class) = pod_failure::class(pod).filter(|_| failing >= RETRIED) else {
-        return not_started().filter(|_| waited >= POD_START);
+        return if waited >= POD_START {
+            not_started()
+        } else {
+            None
+        };
     };
     let has_new_image = other.map_or(!design.unchanged.image, |it| {
         design.alters(&Aspect::Container(it.name.clone()))

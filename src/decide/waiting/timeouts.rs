@@ -71,9 +71,11 @@ pub(crate) fn until_removal(
             .is_some_and(NodeView::is_unsealed);
         // A new pod is created at about the time that the old server loses contact with the leader.
         // So the pod's age shows how long this Raft member has been absent.
-        let created = pod
-            .created
-            .filter(|_| is_new(pod, world) && pod.restarts == 0);
+        let created = if is_new(pod, world) && pod.restarts == 0 {
+            pod.created
+        } else {
+            None
+        };
         let age =
             created.and_then(|at| Duration::try_from(world.observed.at.duration_since(at)).ok());
         (!is_up).then(|| waited(blocker, world).max(age.unwrap_or_default()))

@@ -54,8 +54,13 @@ pub(super) async fn test<K, B: BaoNodes, C: Clock>(
     observed: &Observation,
 ) -> Evidence {
     // Without a leader, every read would fail.
-    let reads = unsealed(observed).filter(|_| leadership::is_claimed(observed));
-    let reads = reads.map(async |pod| (name(pod), Box::pin(test_read(ports, pod, observed)).await));
+    let mut tested = Vec::new();
+    if leadership::is_claimed(observed) {
+        tested.extend(unsealed(observed));
+    }
+    let reads = tested
+        .into_iter()
+        .map(async |pod| (name(pod), Box::pin(test_read(ports, pod, observed)).await));
     let indexes = lagging(observed).map(async |pod| {
         let later = Box::pin(applied_later(ports, pod, observed)).await?;
         // A halt also assesses a newer observation, in which an index that advanced would seem stuck.
@@ -138,8 +143,11 @@ pub(super) async fn read_logs<K: Kube, B, C: Clock>(
         }
     });
     let is_split = cluster_ids::groups(observed).len() > 1;
-    let unconfirmed =
-        leadership::sole_claimant(observed).filter(|_| leadership::followed(observed).is_none());
+    let unconfirmed = if leadership::followed(observed).is_none() {
+        leadership::sole_claimant(observed)
+    } else {
+        None
+    };
     let lists = unsealed(observed)
         .filter(|it| is_split || unconfirmed == Some(it) || !leadership::is_claimed(observed));
     let lists = lists.map(async |pod| (name(pod), kube.log_lines(pod, NAMES_MEMBER).await));
@@ -174,7 +182,10 @@ async fn leader_later<K, B: BaoNodes, C: Clock>(
         .nodes
         .probe(leadership::sole_claimant(observed)?)
         .await;
-    later.last_index().filter(|_| later.is_active())
+    if !later.is_active() {
+        return None;
+    }
+    later.last_index()
 }
 
 async fn seal_of_stalled_cluster<K, B: BaoNodes, C: Clock>(

@@ -125,7 +125,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             .is_some_and(|it| it.state == ClaimState::Exclusive);
         let is_bound = check_claim(volume, job.repair, claim.as_ref().map(|it| it.state))
             .map_err(|it| PortError::Invalid(it.message))?;
-        let claim = claim.filter(|_| is_bound);
+        let claim = if is_bound { claim } else { None };
         if volume.claim_uid.is_some() && !claim.as_ref().is_some_and(|it| volume.is_on(it)) {
             return Err(outdated());
         }

@@ -84,7 +84,10 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                     })
                 )
             });
-        let Some(server) = view.leader().filter(|_| is_wanted) else {
+        if !is_wanted {
+            return Mounts::default();
+        }
+        let Some(server) = view.leader() else {
             return Mounts::default();
         };
         // A server claims to lead before its setup has loaded the tokens and the mounts.

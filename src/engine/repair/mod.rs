@@ -443,7 +443,7 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
                     // `memory.last` would skip the step.
                     let may_pass = matches!(act, Act::Files(..))
                         && result.as_ref().is_err_and(PortError::is_transient);
-                    memory.last = Some(attempt).filter(|_| !may_pass);
+                    memory.last = (!may_pass).then_some(attempt);
                     match result {
                         Ok(changed) if is_last => {
                             return Ok(changed.as_ref().unwrap_or(repair).advanced());

@@ -241,7 +241,10 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             _ => None,
         });
         let pods: Vec<&PodName> = pods.collect();
-        let Some(set) = view.observed.voters.known().filter(|_| !pods.is_empty()) else {
+        if pods.is_empty() {
+            return;
+        }
+        let Some(set) = view.observed.voters.known() else {
             return;
         };
         // The inventory has only the volumes of the servers that are down.
@@ -263,17 +266,16 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
 
     async fn check_login(&self, repair: &Repair, view: &View) -> Result<(), Failure> {
         let needed = token_paths(repair);
-        if let Some(leader) = view.leader().filter(|_| !needed.is_empty()) {
+        if let Some(leader) = view.leader()
+            && !needed.is_empty()
+        {
             let paths: Vec<&str> = needed.iter().map(|(path, _)| *path).collect();
             let login = self.ports().nodes.login(leader, &paths).await?;
             // baoctl refuses to use a root token: `login` then succeeds with no capabilities, and
             // every other request fails. Report why the members could not be read, which is more
             // useful than a list of missing capabilities.
-            if let Some(why) = view
-                .observed
-                .membership
-                .unknown()
-                .filter(|_| login.capabilities.is_empty())
+            if let Some(why) = view.observed.membership.unknown()
+                && login.capabilities.is_empty()
             {
                 let prefix = PortError::Forbidden(String::new()).to_string();
                 let why = why.strip_prefix(&prefix).unwrap_or(why);

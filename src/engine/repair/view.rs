@@ -66,10 +66,10 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         let volumes = repair.iter().flat_map(|it| &it.volumes).zip(claims);
         let lookups = volumes.map(async |(volume, (pod, claim))| {
             let claim = claim.known()?.as_ref();
-            let name = volume
-                .bound_to
-                .as_ref()
-                .filter(|_| claim.is_none_or(|it| it.state == ClaimState::Pending))?;
+            if !claim.is_none_or(|it| it.state == ClaimState::Pending) {
+                return None;
+            }
+            let name = volume.bound_to.as_ref()?;
             let found = self.api(self.kube.volume(name)).await.ok()??;
             (found.binding == Binding::Reserved(volume.claim.clone())).then(|| pod.clone())
         });

@@ -39,11 +39,15 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 .known()
                 .is_some_and(|cluster| is_held_by(&self.run, cluster));
             let world = self.world(run_state, &fresh);
-            let on_chart = || chart_partition::hold(&world).filter(|_| self.is_recorded(&fresh));
-            let Some(hold) = safe_to_unpause::before_leaving(&world)
-                .filter(|_| ours)
-                .or_else(on_chart)
-            else {
+            let mut hold = if ours {
+                safe_to_unpause::before_leaving(&world)
+            } else {
+                None
+            };
+            if hold.is_none() && self.is_recorded(&fresh) {
+                hold = chart_partition::hold(&world);
+            }
+            let Some(hold) = hold else {
                 return Some(fresh);
             };
             if self.act(run_state, ownership, hold, &fresh).await.is_err() {

@@ -316,9 +316,12 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         decision = Box::pin(self.with_seal_tested(run_state, observed, decision)).await;
         decision = Box::pin(self.with_input_compared(run_state, observed, decision)).await;
         let world = self.world(run_state, observed);
-        let warning = hung_step_down::warning(&world, &decision)
-            .filter(|_| run_state.seal.stalled_since.is_none())
-            .or_else(|| no_old_leader::warning(&world, &decision));
+        let hung = if run_state.seal.stalled_since.is_none() {
+            hung_step_down::warning(&world, &decision)
+        } else {
+            None
+        };
+        let warning = hung.or_else(|| no_old_leader::warning(&world, &decision));
         if let Some(message) = warning {
             Box::pin(self.warn_once(run_state, message)).await;
         }

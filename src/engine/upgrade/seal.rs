@@ -57,7 +57,10 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         run_state.seal.stalled_since = None;
         let has_evidence = probes.has_working_seal()
             || seal::has_just_unsealed(observed, seal_service::EVIDENCE_LASTS);
-        let Some(leader) = leader.filter(|_| !has_evidence) else {
+        if has_evidence {
+            return decision;
+        }
+        let Some(leader) = leader else {
             return decision;
         };
         let Some(test) = self.seal_test(&mut run_state.seal, &leader).await else {

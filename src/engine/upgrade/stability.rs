@@ -59,10 +59,14 @@ impl Stability {
                 .first_seen
                 .entry(pod.pod.uid.clone())
                 .or_insert_with(|| FirstSeen::new(exits, world.now));
-            let exits = exits.iter().filter(|_| is_needed);
-            found.extend(exits.filter_map(|it| {
-                seen.objection(&pod.pod.name, it, (world.now, world.observed.at))
-            }));
+            if is_needed {
+                let now = (world.now, world.observed.at);
+                found.extend(
+                    exits
+                        .iter()
+                        .filter_map(|it| seen.objection(&pod.pod.name, it, now)),
+                );
+            }
         }
         for (set, pod) in pods {
             if !self.passed_probes.contains(&pod.pod.uid) {

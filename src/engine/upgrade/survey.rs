@@ -369,7 +369,10 @@ fn folder_of(file: &str) -> &Path {
 
 /// The free disk space for the snapshot, if one is still to be taken and written to disk.
 fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
-    let Some(file) = run.pending_snapshot().filter(|_| access.keeps_files) else {
+    if !access.keeps_files {
+        return Fact::Known(None);
+    }
+    let Some(file) = run.pending_snapshot() else {
         return Fact::Known(None);
     };
     let folder = folder_of(file);

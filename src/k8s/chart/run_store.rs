@@ -31,7 +31,9 @@ impl<C: Clock + 'static> Kube<C> {
     /// updates that copy.
     pub(crate) async fn notes(&self, freshness: Freshness) -> Result<Rc<Notes>, PortError> {
         let seen = self.notes.borrow().clone();
-        if let Some(notes) = seen.filter(|_| freshness == Freshness::Watched) {
+        if let Some(notes) = seen
+            && freshness == Freshness::Watched
+        {
             return Ok(notes);
         }
         let lease = self.stored_lease().await?;

@@ -13,7 +13,11 @@ pub(super) fn select(configured: Option<&str>, server: &Uri) -> Result<Option<Ur
         return parse("proxy-url", proxy).map(Some);
     }
     let exemptions = variable("NO_PROXY").unwrap_or_default();
-    let proxy = variable("HTTPS_PROXY").filter(|_| !is_exempt(server, &exemptions));
+    let proxy = if is_exempt(server, &exemptions) {
+        None
+    } else {
+        variable("HTTPS_PROXY")
+    };
     proxy.map(|proxy| parse("HTTPS_PROXY", &proxy)).transpose()
 }
 

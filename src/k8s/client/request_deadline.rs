@@ -103,7 +103,7 @@ where
             let (answer, passed) = match passed {
                 None => (answer.await, None),
                 Some(passed) => match select(answer, passed).await {
-                    Either::Left((answer, passed)) => (answer, Some(passed).filter(|_| !is_long)),
+                    Either::Left((answer, passed)) => (answer, (!is_long).then_some(passed)),
                     Either::Right(_) => return Err(Overdue(limit).into()),
                 },
             };

@@ -53,7 +53,11 @@ impl<C: Clock + 'static> Kube<C> {
         let object = self.read_object().await?;
         let lock = &object.data["status"]["operationLock"];
         let acquired = lock["acquiredAt"].as_str().and_then(|at| at.parse().ok());
-        let acquired = acquired.filter(|_| lock["operation"] == "Upgrade");
+        let acquired = if lock["operation"] == "Upgrade" {
+            acquired
+        } else {
+            None
+        };
         let run = cluster.run.known().and_then(Option::as_ref);
         let green = self.created(&colours.green).await?;
         // Ignore times before blue was created: they are left over from the previous upgrade.

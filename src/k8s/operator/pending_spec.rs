@@ -76,10 +76,11 @@ impl<C: Clock + 'static> Kube<C> {
 
 fn of(object: &DynamicObject, config: Option<&ServerConfig>) -> PendingSpec {
     let mut pending = PendingSpec::default();
-    let stored = object
-        .annotations()
-        .get(APPLIED_SPEC)
-        .filter(|_| is_paused(object));
+    let stored = if is_paused(object) {
+        object.annotations().get(APPLIED_SPEC)
+    } else {
+        None
+    };
     if let Some(applied) =
         stored.and_then(|it| serde_json::from_str::<BTreeMap<String, String>>(it).ok())
     {

@@ -107,7 +107,11 @@ impl<C: Clock + 'static> Kube<C> {
         // remove that entry too. Retry on a conflict, because the unpaused operator can write at
         // any time.
         for _ in 0..TRIES {
-            let patch = ownership::strip_only(&*stored).filter(|_| mode == WriteMode::Real);
+            let patch = if mode == WriteMode::Real {
+                ownership::strip_only(&*stored)
+            } else {
+                None
+            };
             let Some(patch) = patch else { return Ok(()) };
             match self.patch_json(&patch, mode).await {
                 Err(PortError::Invalid(_) | PortError::Conflict { .. }) => {

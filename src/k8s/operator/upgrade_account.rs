@@ -29,7 +29,9 @@ impl<C: Clock + 'static> Kube<C> {
         }
         let mut body = self.upgrade_account(&name);
         let marks = self.operator_profile().marks_owned_objects();
-        if let Some(cluster) = self.last_read().filter(|_| marks) {
+        if let Some(cluster) = self.last_read()
+            && marks
+        {
             body["metadata"]["annotations"][OWNER_UID] = json!(cluster.uid);
         }
         let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");

@@ -235,8 +235,11 @@ impl<C: Clock + 'static> Kube<C> {
                 )?,
                 scheduling: Box::pin(self.scheduling(&pair, node)).await?,
                 // If the running template has that pair too, admission corrects it.
-                forbidden_root: forbidden_root(&after)
-                    .filter(|_| forbidden_root(&before).is_none()),
+                forbidden_root: if forbidden_root(&before).is_none() {
+                    forbidden_root(&after)
+                } else {
+                    None
+                },
                 admission: dry_run.admission,
                 changes: compared.changes,
                 probes: compared.probes,

@@ -83,7 +83,10 @@ pub(super) fn of(spec: &PodSpec, config: Option<&ServerConfig>, reached: u16) ->
             (Some(get), _) => (&get.host, &get.port),
             (_, socket) => socket.as_ref().map(|it| (&it.host, &it.port))?,
         };
-        let port = number(port, server).filter(|_| host.is_none())?;
+        if host.is_some() {
+            return None;
+        }
+        let port = number(port, server)?;
         if config.is_some_and(|it| !it.ports.contains(&port)) {
             return (!has_sidecar)
                 .then(|| Target::Unserved(format!("no listener has port {port}")));
@@ -170,7 +173,10 @@ pub(super) fn liveness_window(
         } else {
             earlier == Some(&container)
         };
-        let probe = container.liveness_probe.filter(|_| !is_known)?;
+        if is_known {
+            return None;
+        }
+        let probe = container.liveness_probe?;
         let value = |field: Option<i32>, default| i64::from(field.unwrap_or(default));
         let interval = value(probe.period_seconds, 10).max(value(probe.timeout_seconds, 1));
         Some(

@@ -91,7 +91,10 @@ pub(in crate::k8s) fn shortages(error: &str) -> Option<Vec<Shortage<'_>>> {
             .map(|it| it.split_once('='))
             .collect()
     };
-    let quota = part("exceeded quota: ").filter(|_| !error.ends_with('…'))?;
+    if error.ends_with('…') {
+        return None;
+    }
+    let quota = part("exceeded quota: ")?;
     let used = amounts(" used: ")?;
     let limited = amounts(" limited: ")?;
     let requested = amounts(" requested: ")?.into_iter();

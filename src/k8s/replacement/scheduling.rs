@@ -147,7 +147,11 @@ impl<'a> Pair<'a> {
 
     pub(super) fn rejection(&self, node: &Node, nodes: &[Node]) -> Option<Rejection> {
         let fits = !self.grows && node.metadata.name.as_ref() == node_name(self.running);
-        let lacking = self.lacking(node, &Amounts::new()).filter(|_| !fits);
+        let lacking = if fits {
+            None
+        } else {
+            self.lacking(node, &Amounts::new())
+        };
         (lacking.map(Rejection::TooSmall))
             .or_else(|| node_rules::rejection(&self.next, node))
             .or_else(|| self.neighbor(node, nodes).map(Rejection::Neighbor))

@@ -172,10 +172,10 @@ fn endpoint(listener: &ApiListener) -> Endpoint {
 }
 
 fn certificate(listener: &ApiListener) -> Option<String> {
-    listener
-        .certificate_file
-        .clone()
-        .filter(|_| !listener.is_plain)
+    if listener.is_plain {
+        return None;
+    }
+    listener.certificate_file.clone()
 }
 
 /// Infers the endpoint of a pod whose own listener is unknown, for example because its ConfigMap

@@ -142,7 +142,9 @@ impl Launch<'_> {
                 }
             }
         }
-        if let Some(source) = found.changed.first().filter(|_| found.config.gap.is_none()) {
+        if let Some(source) = found.changed.first()
+            && found.config.gap.is_none()
+        {
             let copied = found.needs_copy && found.changed.len() == 1;
             if !copied {
                 found.lacks(Gap::Inaccessible(self.replaced(source)));

@@ -106,7 +106,11 @@ impl<C: Clock + 'static> Kube<C> {
                 compared: pod.and_then(|it| running::last_compared(it)),
                 copy: None,
             };
-            let started = started(workload, name).filter(|_| generated.changes_need_restart());
+            let started = if generated.changes_need_restart() {
+                started(workload, name)
+            } else {
+                None
+            };
             launches.push((running(&next, started), next));
         }
         let mut sources = Sources::new();
@@ -216,7 +220,11 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Option<String> {
         // Such a key outlasts a container that has crashed.
         let pod = workload.pods.iter().find(|it| it.pod.name == server.pod)?;
-        let mounted = pod.created.filter(|_| server.next.has_key_only_in_pod());
+        let mounted = if server.next.has_key_only_in_pod() {
+            pod.created
+        } else {
+            None
+        };
         let started = mounted.or(started(workload, &server.pod))?;
         for source in settings::key_sources(&server.next, container, volumes) {
             let contents = self.read_source(&source).await;

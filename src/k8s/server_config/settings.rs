@@ -158,7 +158,7 @@ fn files(body: &Body) -> impl Iterator<Item = String> {
         let is_secret = ["current_key", "previous_key", "token", "pin"].contains(&key.as_str());
         let path = value
             .strip_prefix("file://")
-            .or(Some(value).filter(|_| !is_secret))?;
+            .or((!is_secret).then_some(value))?;
         path.starts_with('/').then(|| path.to_owned())
     })
 }

@@ -308,7 +308,7 @@ impl RealConfig {
                     if is_sensitive(key) || key.ends_with("_key") =>
                 {
                     let is_reference = value.starts_with("env://") || value.contains("file:///");
-                    Some(value.trim_start_matches("file://").trim()).filter(|_| !is_reference)
+                    (!is_reference).then_some(value.trim_start_matches("file://").trim())
                 }
                 _ => None,
             });
@@ -389,8 +389,9 @@ impl RealConfig {
                 devices.push(device.path);
             }
         }
-        let listeners = self.moved_listeners().filter(|_| has_listeners);
-        items.extend(listeners.map(|(it, port)| it.moved_to(port)));
+        if has_listeners {
+            items.extend(self.moved_listeners().map(|(it, port)| it.moved_to(port)));
+        }
         let cluster_port = PORT + 1;
         let text = format!(
             r#"api_addr = "http://127.0.0.1:{PORT}"

@@ -279,14 +279,18 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                     ));
                 }
             }
-            for name in CHART_PLACEHOLDERS.iter().filter(|_| input.has_placeholders) {
-                let value = match *name {
-                    "HOSTNAME" => self.like.to_string(),
-                    _ => self.run(&format!(r#"printf %s "${name}""#)).await?.0,
-                };
-                let texts = found.iter_mut().filter_map(|(_, it)| it.as_mut().ok());
-                for text in texts.filter(|_| !value.is_empty()) {
-                    *text = text.replace(name, &value);
+            if input.has_placeholders {
+                for name in CHART_PLACEHOLDERS.iter() {
+                    let value = match *name {
+                        "HOSTNAME" => self.like.to_string(),
+                        _ => self.run(&format!(r#"printf %s "${name}""#)).await?.0,
+                    };
+                    let texts = found.iter_mut().filter_map(|(_, it)| it.as_mut().ok());
+                    if !value.is_empty() {
+                        for text in texts {
+                            *text = text.replace(name, &value);
+                        }
+                    }
                 }
             }
             files.extend(found);

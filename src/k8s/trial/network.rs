@@ -202,9 +202,11 @@ pub(super) async fn compare<C: Clock + 'static>(
         design.is_fenced = !own.is_empty() && own != servers && !is_admitted;
         has_policy = !servers.is_empty();
         // Policies only add permissions, so one that both pods have permits both.
-        let stricter = servers
-            .first()
-            .filter(|_| own.is_empty() || !own.is_subset(&servers));
+        let stricter = if own.is_empty() || !own.is_subset(&servers) {
+            servers.first()
+        } else {
+            None
+        };
         design.restriction =
             stricter.map(|it| format!("NetworkPolicy {it} limits the servers' connections"));
     } else {

@@ -72,7 +72,10 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
     /// Call this after the trial, with a time limit, and then call `Kube::end_trial`.
     pub(crate) async fn displacement(&self) -> Result<Option<Displacement>, PortError> {
         let is_open = self.design.obstacle.is_none() && !self.ran_beside_server.get();
-        let Some(node) = self.design.node.as_ref().filter(|_| is_open) else {
+        if !is_open {
+            return Ok(None);
+        }
+        let Some(node) = self.design.node.as_ref() else {
             return Ok(None);
         };
         let (claims, volumes) = self.bound_claims(&self.like).await?;

@@ -94,8 +94,9 @@ impl<C: Clock + 'static> RealVolumes<'_, C> {
                 .untried_changes
                 .push(format!("volume {}", clean(&volume.name)));
             // A proposal can create its claim, and the StatefulSet creates those of its templates.
-            if let Some(name) =
-                claim(volume).filter(|_| !design.is_proposal && self.selection.declares(volume))
+            if let Some(name) = claim(volume)
+                && !design.is_proposal
+                && self.selection.declares(volume)
                 && let Ok((claims, _)) = self
                     .kube
                     .list::<PersistentVolumeClaim>("persistentvolumeclaims", "")

@@ -85,7 +85,7 @@ pub(crate) fn relinquish(object: &DynamicObject, paused: Option<bool>) -> Option
     let mut changes = strip(object);
     let annotations = object.metadata.annotations.as_ref();
     let there = |key: &str| annotations.is_some_and(|all| all.contains_key(key));
-    let digests = Some(APPLIED_SPEC).filter(|_| !there(PAUSE_REQUESTED));
+    let digests = (!there(PAUSE_REQUESTED)).then_some(APPLIED_SPEC);
     for key in digests
         .into_iter()
         .chain([RunRecord::ANNOTATION])

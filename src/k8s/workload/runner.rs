@@ -100,9 +100,10 @@ impl<C: Clock + 'static> Kube<C> {
             .ok()?
             .items
             .pop()?;
-        let uid = claim
-            .uid()
-            .filter(|_| claim.spec.iter().all(|it| it.volume_name.is_none()))?;
+        if !claim.spec.iter().all(|it| it.volume_name.is_none()) {
+            return None;
+        }
+        let uid = claim.uid()?;
         let warning = self.warnings_about(&uid).await.into_iter().next()?;
         Some(PodState::Unbound(name.clone(), warning))
     }
@@ -136,7 +137,7 @@ impl<C: Clock + 'static> Kube<C> {
                 let warnings = self.warnings_about(&pod.uid()?).await;
                 // The scheduler's complaint about an unbound claim outlives the binding.
                 let current = warnings.iter().find(|it| it.reason != "FailedScheduling");
-                let current = current.filter(|_| reasons.is_empty());
+                let current = if reasons.is_empty() { current } else { None };
                 reasons.extend(current.map(ToString::to_string));
                 state = self.unbound_claim(pod).await.unwrap_or(state);
             }
@@ -181,7 +182,9 @@ fn state(pod: &Pod, container: &str) -> Option<PodState> {
     let own = all.iter().find(|it| it.name == container);
     let own = own.and_then(|it| it.state.as_ref());
     let node = pod.spec.as_ref()?.node_name.clone();
-    if let Some(node) = node.filter(|_| is_unreported(status)) {
+    if let Some(node) = node
+        && is_unreported(status)
+    {
         return Some(PodState::Unreported(node));
     }
     let is_running = |it: &&ContainerStatus| it.state.iter().any(|it| it.running.is_some());

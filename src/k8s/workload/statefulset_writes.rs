@@ -49,11 +49,10 @@ pub(crate) fn with_image(image: &str) -> Value {
 /// Makes the patch `body` remove the operator's retry and template-repair annotations. Otherwise,
 /// the operator would continue that work after baoctl has taken it over.
 fn drop_operator_holds(body: &mut Value, workload: &Workload) {
-    for key in OPERATOR_HOLDS
-        .into_iter()
-        .filter(|_| workload.operator_hold)
-    {
-        body["metadata"]["annotations"][key] = Value::Null;
+    if workload.operator_hold {
+        for key in OPERATOR_HOLDS.into_iter() {
+            body["metadata"]["annotations"][key] = Value::Null;
+        }
     }
 }
 

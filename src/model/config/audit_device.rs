@@ -46,7 +46,7 @@ impl AuditDevice {
         let settings = own.into_iter().chain(options_by_name);
         self.settings = Some(settings.map(|(name, it)| (name, Digest::of(it))).collect());
         let file = options.get("file_path").or(options.get("path"));
-        self.file = file.filter(|_| !self.is_sink()).cloned();
+        self.file = if self.is_sink() { None } else { file.cloned() };
         self
     }
 

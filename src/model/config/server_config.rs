@@ -335,7 +335,10 @@ impl Server {
 
     /// The running and the next type of seal, if they are known to differ.
     pub(crate) fn seal_change(&self) -> Option<(&str, &str)> {
-        let to = self.next_seal().filter(|_| !self.keeps_its_seal())?;
+        if self.keeps_its_seal() {
+            return None;
+        }
+        let to = self.next_seal()?;
         let configured = self.running.as_ref().filter(|config| config.gap.is_none());
         let configured = configured.map(|config| config.seal.as_deref().unwrap_or(SHAMIR));
         let from = self.reported_seal().or(configured)?;

@@ -470,7 +470,10 @@ impl Repair {
     /// The server that receives the snapshot of `--reinitialize`, until it is known to serve it.
     pub(crate) fn temporary_server(&self) -> Option<&PodName> {
         let first = self.volumes.first().map(|it| &it.pod);
-        first.filter(|_| self.reinitializes() && !self.has_reinitialized())
+        if !self.reinitializes() || self.has_reinitialized() {
+            return None;
+        }
+        first
     }
 
     /// Whether the claim of this server was unbound whenever the repair tried to block the server.

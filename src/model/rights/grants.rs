@@ -143,7 +143,9 @@ impl Grants {
             .rules
             .push(rule("batch", "jobs", verbs, "to run the step-down Job"));
         // The second Role is the one in the operator's namespace.
-        if let Some(role) = self.roles.get_mut(1).filter(|_| as_operator) {
+        if let Some(role) = self.roles.get_mut(1)
+            && as_operator
+        {
             role.rules.push(rule(
                 "apps",
                 "deployments",

@@ -80,8 +80,8 @@ impl<'a> UpgradeLine<'a> {
                 Some(Until::Done) | None => "",
                 Some(until) => until.flag(),
             },
-            image: Some(run.target.image.as_str())
-                .filter(|_| run.kind().target_source() != TargetSource::Template),
+            image: (run.kind().target_source() != TargetSource::Template)
+                .then_some(run.target.image.as_str()),
             waivers: &run.waivers,
             one_way_limit: (run.from.line() < run.target.version.line())
                 .then(|| OneWayLimit::of(&run.target.version)),

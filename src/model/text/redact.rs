@@ -311,7 +311,10 @@ fn flag_value(text: &str, flag_start: usize) -> Option<Range<usize>> {
     let after = text[flag_start..].trim_start_matches(is_name_char);
     let flag = &text[flag_start..text.len() - after.len()];
     let name = flag.trim_start_matches('-');
-    let kind = NameKind::at_end_of(name).filter(|_| !name.starts_with("no-"))?;
+    if name.starts_with("no-") {
+        return None;
+    }
+    let kind = NameKind::at_end_of(name)?;
     let in_list = after.trim_start_matches('\\').strip_prefix("\",");
     let value = in_list
         .or_else(|| after.strip_prefix(BLANKS))?

@@ -144,7 +144,9 @@ impl Kubernetes {
         let mut nodes = self.placement.nodes.clone();
         nodes.retain(|_, it| !it.is_schedulable());
         for (name, node) in &nodes {
-            if let Some(pod) = self.server_on(name).filter(|_| node.died.is_some()) {
+            if let Some(pod) = self.server_on(name)
+                && node.died.is_some()
+            {
                 self.later(&pod.uid, self.now);
                 self.kills.push(pod.uid);
             }
@@ -305,7 +307,11 @@ impl Kubernetes {
             Some(server) => {
                 let attached = self.faults.slow_volumes.get(server);
                 let is_free = attached.is_none_or(|it| *it <= self.now);
-                self.choose_node(server, wanted).ok().filter(|_| is_free)
+                if is_free {
+                    self.choose_node(server, wanted).ok()
+                } else {
+                    None
+                }
             }
             None => Some(wanted.map_or_else(|| self.spare_node(), str::to_owned)),
         };

@@ -35,9 +35,11 @@ impl Kubernetes {
             .pods
             .values()
             .find(|it| it.key == *key && it.exit_code.is_none());
-        let copy = pod
-            .and_then(|it| it.config_copy.as_ref())
-            .filter(|_| *command == json!(["cat", "/tmp/storageconfig.hcl"]));
+        let copy = if *command == json!(["cat", "/tmp/storageconfig.hcl"]) {
+            pod.and_then(|it| it.config_copy.as_ref())
+        } else {
+            None
+        };
         let copy = copy.ok_or_else(|| Refusal::new(500, "the command failed"))?;
         Ok(Answer::bytes(200, copy.to_string().into()))
     }

@@ -23,7 +23,10 @@ impl Kubernetes {
         caller: &Caller,
     ) -> Result<(), Refusal> {
         let profile = self.generation.profile();
-        let Some(new) = attempt.new.filter(|_| profile.validates) else {
+        if !profile.validates {
+            return Ok(());
+        }
+        let Some(new) = attempt.new else {
             return Ok(());
         };
         let (policy, denial) = match attempt.kind {

@@ -27,7 +27,11 @@ pub(super) fn render(
     let says = |field: &str| resource["status"]["blueGreen"][field].as_str();
     let blue = says("blueRevision").map_or_else(|| shape.revision(), str::to_owned);
     let green_serves = says("phase").is_some_and(|phase| GREEN_SERVES.contains(&phase));
-    let serves = says("greenRevision").filter(|_| green_serves);
+    let serves = if green_serves {
+        says("greenRevision")
+    } else {
+        None
+    };
     let serves = serves.unwrap_or(&blue).to_owned();
     if let Some(public_service) = rendered_public_service(shape, &serves) {
         apply(client, "/api/v1", "services", &public_service)?;

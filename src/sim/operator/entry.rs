@@ -82,7 +82,11 @@ pub(super) fn enter(
         .upgrade()
         .and_then(|it| it["currentPartition"].as_u64());
     let replaced = partition.and_then(|partition| partition.checked_sub(1));
-    let replaced = replaced.filter(|_| shape.profile().guards_voters);
+    let replaced = if shape.profile().guards_voters {
+        replaced
+    } else {
+        None
+    };
     healthy(client, shape, servers, replaced).inspect_err(|_| {
         limits::fail_if_overdue(client, shape, pass);
     })

@@ -28,7 +28,10 @@ pub(super) fn incompatibility(shape: &Shape, resource: &Value) -> Option<String>
 /// Marks the upgrade as failed if it has exceeded its time limit, and returns whether it has.
 /// The time counts from `startedAt`, so it includes any time that the operator was paused.
 pub(super) fn fail_if_overdue(client: &Client<'_>, shape: &Shape, pass: &mut Pass) -> bool {
-    let Some(resource) = client.resource().filter(|_| shape.profile().guards_voters) else {
+    if !shape.profile().guards_voters {
+        return false;
+    }
+    let Some(resource) = client.resource() else {
         return false;
     };
     let limit = match startup_failures(&resource["spec"]).saturating_sub(STARTUP_FAILURES) {

@@ -69,7 +69,10 @@ impl Oracle {
         let is_race = self
             .last_fault
             .is_some_and(|it| now.since(it) <= MAX_TRANSIT_TIME);
-        if let Some(text) = text.filter(|_| !is_race && !self.blocks_election(pod, before, now)) {
+        if let Some(text) = text
+            && !is_race
+            && !self.blocks_election(pod, before, now)
+        {
             self.violated("S21", now, text);
         }
     }

@@ -42,13 +42,15 @@ impl Oracle {
             );
         }
         let name = resource["metadata"]["name"].as_str().unwrap_or_default();
-        for pod in completed.iter().filter(|_| upgrade.is_object()) {
-            let ordinal = pod
-                .strip_prefix(name)
-                .and_then(|it| it.strip_prefix('-')?.parse::<u32>().ok());
-            let mut stored = upgrade["completedPods"].as_array().into_iter().flatten();
-            if ordinal.is_some_and(|ordinal| !stored.any(|it| *it == ordinal)) {
-                self.violated("S20", now, format!("completedPods lacks {pod}"));
+        if upgrade.is_object() {
+            for pod in completed.iter() {
+                let ordinal = pod
+                    .strip_prefix(name)
+                    .and_then(|it| it.strip_prefix('-')?.parse::<u32>().ok());
+                let mut stored = upgrade["completedPods"].as_array().into_iter().flatten();
+                if ordinal.is_some_and(|ordinal| !stored.any(|it| *it == ordinal)) {
+                    self.violated("S20", now, format!("completedPods lacks {pod}"));
+                }
             }
         }
     }

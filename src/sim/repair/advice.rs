@@ -34,8 +34,10 @@ impl World {
 
     /// The `kubectl` verb that would restore quorum with all data, unless baoctl printed it first.
     pub(super) fn unmentioned_remedy(&self) -> Option<&'static str> {
+        if self.repair.advice.is_lossless_first {
+            return None;
+        }
         self.lossless_remedy()
-            .filter(|_| !self.repair.advice.is_lossless_first)
     }
 
     fn lossless_remedy(&self) -> Option<&'static str> {

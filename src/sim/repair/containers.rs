@@ -94,7 +94,9 @@ impl World {
             files,
             self.now.unix_second(),
         );
-        if let Some(server) = server.filter(|_| self.repair.is_enabled) {
+        if let Some(server) = server
+            && self.repair.is_enabled
+        {
             self.apply_output(server, &output);
         }
         self.report_helper(helper, "Running", &json!({ "running": {} }));

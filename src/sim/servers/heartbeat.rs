@@ -32,7 +32,10 @@ impl Servers {
     /// Connects a standby to the active server, and sends the first heartbeat. If no server is
     /// active, the next activation makes all standbys retry.
     pub(super) fn connect(&mut self, node: usize, at: SimTime) {
-        let Some(active) = self.active_beside(node).filter(|_| self.nodes[node].runs()) else {
+        if !self.nodes[node].runs() {
+            return;
+        }
+        let Some(active) = self.active_beside(node) else {
             return;
         };
         if self.nodes[node].forwards_to == Some(active) {

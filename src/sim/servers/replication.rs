@@ -72,11 +72,10 @@ impl Servers {
             && self.nodes[node].role != Role::Leader
             && self.linked(leader, node)
             && self.volume(node).term <= self.volume(leader).term;
-        let list = self
-            .volume(leader)
-            .log
-            .configuration()
-            .filter(|_| reached)?;
+        if !reached {
+            return None;
+        }
+        let list = self.volume(leader).log.configuration()?;
         list.voter(&self.nodes[node].pod)
     }
 

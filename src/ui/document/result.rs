@@ -172,7 +172,10 @@ impl UpgradeResult {
     /// this invocation.
     #[must_use]
     pub fn begun_before(&self) -> Option<(Timestamp, u64)> {
-        let at = self.started_at.filter(|_| self.resumed)?;
+        if !self.resumed {
+            return None;
+        }
+        let at = self.started_at?;
         let before = self.began?.duration_since(at).as_secs();
         Some((at, u64::try_from(before).unwrap_or(0) + self.seconds))
     }

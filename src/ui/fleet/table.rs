@@ -164,7 +164,7 @@ fn of_member(member: &MemberReport, started: bool) -> Vec<(Tone, String, &[NextS
     }
     let is_explained = found.iter().any(|(tone, ..)| *tone == Tone::Bad);
     let tone = match member.state {
-        _ if member.exit_code != ExitCode::Ok => Some(Tone::Bad).filter(|_| !is_explained),
+        _ if member.exit_code != ExitCode::Ok => (!is_explained).then_some(Tone::Bad),
         MemberState::Pending => Some(Tone::Notice),
         _ => None,
     };

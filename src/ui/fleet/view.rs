@@ -56,7 +56,9 @@ impl FleetView {
 
     pub(crate) fn event(&mut self, event: &FleetEvent) -> io::Result<()> {
         let is_transient = matches!(&event.kind, FleetEventKind::ClusterEvent { event, .. } if !event.is_recorded());
-        if let Some(stream) = self.stream.as_mut().filter(|_| !is_transient) {
+        if let Some(stream) = self.stream.as_mut()
+            && !is_transient
+        {
             stream.write(event)?;
         }
         if !self.screen.shows_progress() {
@@ -175,7 +177,10 @@ impl FleetView {
             row.activity = activity;
         }
         let should_print = row.worth.should_print(event) || self.screen.wordy;
-        let (tone, text) = wording::event(event, self.screen.err).filter(|_| should_print)?;
+        if !should_print {
+            return None;
+        }
+        let (tone, text) = wording::event(event, self.screen.err)?;
         let is_notable = matches!(tone, Tone::Notice | Tone::Bad);
         (is_notable || !self.screen.is_live()).then_some((tone, text))
     }

@@ -207,7 +207,11 @@ impl Clusters for Fake {
             login: &OPERATOR.login,
             strategy: FleetStrategy::Rolling,
             pause: self.paused.map(pause),
-            unfinished: self.unfinished.filter(|_| name == "d").map(run),
+            unfinished: if name == "d" {
+                self.unfinished.map(run)
+            } else {
+                None
+            },
         })
     }
 

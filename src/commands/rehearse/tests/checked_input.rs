@@ -74,7 +74,7 @@ fn sweep(replicas: u32, part: &str, reverts: Option<&str>) {
     for write in 1..=writes {
         let mut faults = vec![commit(part, &format!("write: {write}"))];
         // A revert that comes after the command is the next command's work.
-        let reverts = reverts.filter(|_| write < writes / 2);
+        let reverts = if write < writes / 2 { reverts } else { None };
         faults.extend(reverts.map(|it| commit(part, &format!("write: {write}, after: {it}"))));
         applies_both(with_faults(replicas, &faults), &format!("{faults:?}"));
     }

@@ -134,7 +134,11 @@ impl Cluster {
             _ => None,
         };
         if let Ended::With(result) = &ended {
-            let document = self.document().filter(|_| result.is_ok());
+            let document = if result.is_ok() {
+                self.document()
+            } else {
+                None
+            };
             super::hints::assert_accepted(&typed, document.as_ref(), self.refusal.as_ref());
         }
         match ended {

@@ -262,7 +262,9 @@ fn a_server_that_flaps_does_not_restart_the_deadline() {
     let flapping = std::cell::OnceCell::new();
     let end = cluster.world.lock().now() + Duration::from_secs(1200);
     cluster.meanwhile = Some(Box::new(move |world| {
-        if let Some(pod) = terminating(world).filter(|_| flapping.get().is_none()) {
+        if let Some(pod) = terminating(world)
+            && flapping.get().is_none()
+        {
             strike(world, &format!("cutNode: {{ on: {pod}, for: 7200s }}"));
             flapping.get_or_init(|| pod);
         }

@@ -338,7 +338,11 @@ impl<'a> Pass<'a> {
     /// Ready, waits for that pod instead.
     fn wait_for(self, pod: &PodName) -> Decision {
         let observed = &self.view.observed;
-        let set = observed.set_of(pod).filter(|_| observed.pod(pod).is_none());
+        let set = if observed.pod(pod).is_none() {
+            observed.set_of(pod)
+        } else {
+            None
+        };
         let pod = set
             .and_then(|set| set.held_up_by(pod))
             .map_or(pod, |it| &it.pod.name);

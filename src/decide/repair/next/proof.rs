@@ -23,7 +23,10 @@ impl Pass<'_> {
 
     /// Whether a server reports that it has the marker, if there is one that has not expired.
     fn has_recovery_marker(self, pod: &PodName) -> Option<bool> {
-        self.view.has_marker(pod).filter(|_| self.is_marked())
+        if !self.is_marked() {
+            return None;
+        }
+        self.view.has_marker(pod)
     }
 
     fn is_marked(self) -> bool {

@@ -16,7 +16,10 @@ impl Pass<'_> {
     /// Checks that the survivor may become the leader. Returns `None` if so.
     fn may_lead(self, name: &PodName) -> Option<Decision> {
         let has_data = self.view.health(name).is_some_and(|it| it.initialized);
-        let Some(pod) = self.view.observed.pod(name).filter(|_| has_data) else {
+        if !has_data {
+            return Some(self.wait_for(name));
+        }
+        let Some(pod) = self.view.observed.pod(name) else {
             return Some(self.wait_for(name));
         };
         // Its pod may have been recreated while the template had another image.

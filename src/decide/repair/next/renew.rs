@@ -60,7 +60,10 @@ impl Pass<'_> {
         let waiting = format!("Kubernetes has not removed the old pod and claims of {name} yet");
         if is_requested && pod.is_none() {
             let is_stopped = view.observed.pod(name).is_none_or(|it| it.node.is_none());
-            let Some(claim) = claims.first().filter(|_| is_stopped) else {
+            if !is_stopped {
+                return Decision::Wait(waiting);
+            }
+            let Some(claim) = claims.first() else {
                 return Decision::Wait(waiting);
             };
             let users = Command::kubectl(&self.cluster.namespace, "describe pvc").arg(&claim.name);

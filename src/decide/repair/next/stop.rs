@@ -186,14 +186,14 @@ impl Pass<'_> {
         let has_rejoined = self.view.is_unsealed(pod)
             && self.view.peer(pod).is_some()
             && !self.repair.remaining().any(|it| it.renews(pod));
-        match peer.filter(|_| !has_rejoined) {
-            Some(peer) => self.request(
+        match peer {
+            Some(peer) if !has_rejoined => self.request(
                 Act::RemovePeer {
                     id: peer.id.clone(),
                 },
                 format!("Raft still lists {pod}"),
             ),
-            None => Decision::Done,
+            _ => Decision::Done,
         }
     }
 

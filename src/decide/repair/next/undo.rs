@@ -267,10 +267,9 @@ impl Pass<'_> {
                 && held_back::holder(pod, &view.observed).is_some_and(|it| !is_put_back(it))
                 && checks::gets_template(pod, self.set).is_ok()
         };
-        if let Some(pod) = names
-            .iter()
-            .find(is_deadlocked)
-            .filter(|_| may_start && repair.reinitializes())
+        if let Some(pod) = names.iter().find(is_deadlocked)
+            && may_start
+            && repair.reinitializes()
         {
             return self.create(pod);
         }
@@ -313,7 +312,10 @@ impl Pass<'_> {
         let is_due = pod.is_some_and(|it| {
             restart == Restart::Undecided || restart == Restart::After(it.restarts)
         });
-        if let Some(other) = down.first().filter(|_| is_needed && is_due) {
+        if let Some(other) = down.first()
+            && is_needed
+            && is_due
+        {
             return self.wait_for(other);
         }
         match (restart, pod) {

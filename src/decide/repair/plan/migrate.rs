@@ -256,14 +256,15 @@ impl<'a> Draft<'a> {
 
     /// The version that last used a store.
     fn version_of(&self, server: &Server, source: &FoundStore) -> Option<Version> {
-        let health = self
-            .view
-            .health(&server.pod)
-            .filter(|_| match source.store.kind {
-                // A volume can hold several Raft stores.
-                StoreKind::Raft => migration::runs_on(&source.store, server, self.view),
-                kind => migration::running(&server.pod, self.view) == Running::On(kind),
-            });
+        let health = if match source.store.kind {
+            // A volume can hold several Raft stores.
+            StoreKind::Raft => migration::runs_on(&source.store, server, self.view),
+            kind => migration::running(&server.pod, self.view) == Running::On(kind),
+        } {
+            self.view.health(&server.pod)
+        } else {
+            None
+        };
         // A sealed server may have a version that has never opened the data.
         let reported = health
             .filter(|it| !it.sealed && !it.standby || source.version.is_none())
@@ -375,12 +376,16 @@ impl<'a> Draft<'a> {
                 "the pod template has {image}, and the version that last used the data is unknown"
             ),
         };
-        let keep = migration.tag.as_ref().filter(|_| can_keep).map(|it| {
-            release.select_version(
-                "To keep the version, and upgrade later with every check",
-                it,
-            )
-        });
+        let keep = if can_keep {
+            migration.tag.as_ref().map(|it| {
+                release.select_version(
+                    "To keep the version, and upgrade later with every check",
+                    it,
+                )
+            })
+        } else {
+            None
+        };
         let again = NextStep::run(THEN, self.request.command(&self.cluster.reference));
         let keep = keep.into_iter().flat_map(|it| [it, again.clone()]);
         let is_patch = old

@@ -44,7 +44,11 @@ impl<'a> Draft<'a> {
             .iter()
             .filter(|it| wanted.map_or(may_be_in_use(&it.store), |wanted| it.store == *wanted))
             .collect();
-        let current = scan.current().filter(|_| scan.stores.len() > 1);
+        let current = if scan.stores.len() > 1 {
+            scan.current()
+        } else {
+            None
+        };
         let why = match (&matching[..], current.filter(|_| wanted.is_none())) {
             ([found], Some(current)) if *found != current => {
                 format!("{pod} runs on outdated data: {}", outdated(found, current))
@@ -122,7 +126,11 @@ impl<'a> Draft<'a> {
         scan: &Scan,
         is_in_use: impl Fn(&Store) -> bool,
     ) -> Vec<NextStep> {
-        let current = scan.current().filter(|_| scan.stores.len() > 1);
+        let current = if scan.stores.len() > 1 {
+            scan.current()
+        } else {
+            None
+        };
         let is_raft = |it: &FoundStore| it.store.kind == StoreKind::Raft;
         // baoctl 0.3.0 left the source of a migration unlocked.
         let is_settled = |it: &FoundStore| {

@@ -74,7 +74,10 @@ pub(crate) fn kept_cluster(
             let groups = cluster_ids::groups(observed).into_iter();
             let largest =
                 groups.max_by_key(|(_, pods)| pods.iter().filter(|it| **it != pod).count());
-            Some(largest?.0.to_owned()).filter(|_| request.options.accepts_data_loss)
+            request
+                .options
+                .accepts_data_loss
+                .then_some(largest?.0.to_owned())
         }),
         Goal::Quorum { survivor, .. } => {
             cluster_ids::of(observed.node(survivor)?).map(str::to_owned)
@@ -305,7 +308,10 @@ impl Draft<'_> {
             Step::Bootstrap { .. } => !is_intended,
             _ => false,
         });
-        let Some(key) = self.view.replaced_key.as_ref().filter(|_| restarts_last) else {
+        if !restarts_last {
+            return;
+        }
+        let Some(key) = self.view.replaced_key.as_ref() else {
             return;
         };
         let why = format!(

@@ -77,9 +77,8 @@ impl<'a> Draft<'a> {
             );
             return Err(Refusal::usage(why));
         }
-        if let Some(leader) = view
-            .leader()
-            .filter(|_| members::sole_loopback(&view.observed).is_some())
+        if let Some(leader) = view.leader()
+            && members::sole_loopback(&view.observed).is_some()
         {
             return self.readdress(leader);
         }

@@ -40,10 +40,10 @@ pub(super) fn create(disk: &mut Files, database: usize) {
 /// The number of the database that this file belongs to.
 pub(super) fn number(disk: &Files, path: &str) -> Option<usize> {
     let (kind, number) = disk.get(path)?.as_ref()?.split_once(' ')?;
-    number
-        .parse()
-        .ok()
-        .filter(|_| matches!(kind, "database" | "log"))
+    if !matches!(kind, "database" | "log") {
+        return None;
+    }
+    number.parse().ok()
 }
 
 impl Servers {

@@ -111,7 +111,9 @@ impl Servers {
     /// depose it.
     pub(super) fn learn_term(&mut self, candidate: usize, peers: &[usize]) {
         let highest = peers.iter().map(|it| self.volume(*it).term).max();
-        if let Some(term) = highest.filter(|_| self.recovery.is_enabled) {
+        if let Some(term) = highest
+            && self.recovery.is_enabled
+        {
             self.volume_mut(candidate).enter(term);
         }
     }

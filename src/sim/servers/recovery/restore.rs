@@ -98,7 +98,10 @@ impl Servers {
 
     pub(super) fn apply_upload(&mut self, node: usize, at: SimTime) {
         let upload = self.nodes[node].loaded.upload.take();
-        let Some(mut data) = upload.filter(|_| self.nodes[node].leads()) else {
+        if !self.nodes[node].leads() {
+            return;
+        }
+        let Some(mut data) = upload else {
             return;
         };
         data.restore = self.serial();
