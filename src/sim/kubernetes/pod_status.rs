@@ -38,7 +38,8 @@ impl Kubernetes {
         let node = pod.scheduled_at.map(|_| json!(NODE));
         #[cfg(test)]
         let status = self.with_obstacle(uid, status);
-        let node = node.map(|shared| self.node_of(&key.name).map_or(shared, Value::from));
+        #[cfg(test)]
+let node = node.map(|shared| self.node_of(&key.name).map_or(shared, Value::from));
         let node = node.filter(|node| object.value["spec"]["nodeName"] != *node);
         if node.is_some() || object.value["status"] != status {
             let mut value = object.value.clone();
