@@ -129,10 +129,10 @@ impl Failure {
         let document = ended.document.as_ref();
         let reason = document.map_or_else(|| ended.code.meaning().to_owned(), reason);
         let advice = document.map_or_else(Vec::new, advice);
-        let texts = ended.missing_flags.iter().chain([&reason]);
-        let texts = texts.chain(advice.iter().map(|it| &it.description));
         let mut notes = Vec::new();
-        if request.typed.is_portable() {
+if request.typed.is_portable() {
+let texts = ended.missing_flags.iter().chain([&reason]);
+let texts = texts.chain(advice.iter().map(|it| &it.description));
             notes.extend(chart_values::for_flags(&texts.map(String::as_str)));
         }
         let last = last_step(request, document);

@@ -74,17 +74,10 @@ pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
         .known()?
         .iter()
         .find(|it| it.pod == leader)?;
-    let gap = if server.changed_since_start.is_empty() {
-        None
-    } else {
-        server.running.as_ref()?.gap.as_ref()
-    };
-    let declared = if gap.is_none() {
-        server.running.as_ref().map(|it| &it.audit)
-    } else {
-        None
-    };
-    let table = preflight.survey.audit_table.as_ref();
+    let running = server.running.as_ref()?;
+let gap = if server.changed_since_start.is_empty() { None } else { running.gap.as_ref() };
+let declared = gap.is_none().then_some(&running.audit);
+let table = preflight.survey.audit_table.as_ref();
     let mut comparison = Comparison::default();
     for device in &server.next.audit {
         let path = &device.path;
