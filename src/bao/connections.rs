@@ -26,10 +26,7 @@ use rustls_pki_types::CertificateDer;
 use tokio::{sync::Mutex, task::JoinHandle};
 
 use crate::{
-    model::{
-        names::{PodName, PodRef},
-        server::connection_failure::ConnectionFailure,
-    },
+    model::names::{PodName, PodRef},
     ports::PortError,
 };
 

@@ -22,13 +22,10 @@ use crate::{
         typed::Typed,
         upgrade::UpgradeCommand,
     },
-    decide::{
-        preflight::Subject,
-        run_choice::{
+    decide::run_choice::{
             ColourGoal, ColourOptions, Goal,
             policy::{Consent, EndsPause, Policy},
         },
-    },
     error::Error,
     model::{
         check::{CheckId, waiver::Waiver},

@@ -18,7 +18,7 @@ use crate::{
             record::RunRecord,
         },
     },
-    ports::{Checkpoints as _, Clock, Freshness, PortError, repair::RepairKube},
+    ports::{Checkpoints as _, Clock, Freshness, PortError},
 };
 
 pub(crate) enum Failure {

@@ -30,7 +30,6 @@ use crate::{
     model::{
         chart::Chart,
         cluster::{Cluster, ImageFailurePolicy},
-        config::server_config::Server,
         kube::{chart_hold::ChartHold, endpoint::Endpoints},
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},

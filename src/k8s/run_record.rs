@@ -7,7 +7,6 @@ use serde_json::{Value, json};
 use crate::{
     k8s::client::errors::clean,
     model::{
-        check::waiver::Waiver,
         explanation::Cause,
         fact::Fact,
         names::is_name,

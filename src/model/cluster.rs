@@ -13,7 +13,6 @@ use crate::model::{
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
     platform::{OperatorProfile, Platform},
-    repair::Repair,
     rights::Reference,
     run::{pause::PauseRequest, record::RunRecord},
 };

@@ -1,6 +1,6 @@
 //! What an examination reads besides the observation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 

@@ -10,7 +10,6 @@ use crate::model::{
     fact::Fact,
     kube::{
         claim::MountedClaim, kube_node::KubeNode, replacement::Replacement, room::Room,
-        service::Service,
     },
     names::PodName,
     observation::Observation,

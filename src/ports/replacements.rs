@@ -1,6 +1,6 @@
 //! What a run asks Kubernetes before it stops a pod, and after the replacement has started.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 use super::{Inspection, PortError, SendBy};
 use crate::model::{

@@ -12,7 +12,7 @@ use super::{
 ///
 /// # Errors
 /// When the output cannot be written to.
-pub fn checks(out: &mut dyn Write, look: Look, list: &CheckList) -> io::Result<()> {
+pub(super) fn checks(out: &mut dyn Write, look: Look, list: &CheckList) -> io::Result<()> {
     let ids = list.checks.iter().map(|check| check.id.len());
     let width = ids.max().unwrap_or_default();
     for check in &list.checks {
@@ -26,7 +26,7 @@ pub fn checks(out: &mut dyn Write, look: Look, list: &CheckList) -> io::Result<(
 ///
 /// # Errors
 /// When the output cannot be written to.
-pub fn targets(out: &mut dyn Write, look: Look, list: &TargetList) -> io::Result<()> {
+pub(super) fn targets(out: &mut dyn Write, look: Look, list: &TargetList) -> io::Result<()> {
     let title = format!("{} runs {}", list.cluster, list.from);
     writeln!(out, "{}", look.paint(Tone::Strong, &title))?;
     if list.targets.is_empty() {
@@ -53,7 +53,7 @@ pub fn targets(out: &mut dyn Write, look: Look, list: &TargetList) -> io::Result
 ///
 /// # Errors
 /// When the output cannot be written to.
-pub fn version(out: &mut dyn Write, look: Look, info: &VersionInfo) -> io::Result<()> {
+pub(super) fn version(out: &mut dyn Write, look: Look, info: &VersionInfo) -> io::Result<()> {
     let title = format!("baoctl {}", info.version);
     writeln!(out, "{}", look.paint(Tone::Normal, &title))?;
     let tested = &info.tested;

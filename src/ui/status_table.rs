@@ -8,7 +8,6 @@ use crate::model::{
     cluster_health::ClusterHealth,
     explanation::Cause,
     names::PodName,
-    repair::Repair,
     run::{last_result::LastResult, record::RunRecord, run_kind::RunKind},
 };
 

@@ -187,7 +187,7 @@ impl Identity {
 
 /// The `aud` claim of a token. Returns `None` if the token is not a JWT.
 fn audiences(token: &SecretString) -> Option<Vec<String>> {
-    let claims = crate::input::jwt_claims(token.expose_secret())?;
+    let claims = input::jwt_claims(token.expose_secret())?;
     Some(match claims.get("aud").cloned().unwrap_or_default() {
         Value::String(audience) => vec![audience],
         other => serde_json::from_value(other).unwrap_or_default(),

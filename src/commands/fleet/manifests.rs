@@ -20,7 +20,7 @@ use super::{
     values::{AsOperator, Connect},
 };
 use crate::{
-    cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs, trial::TrialArgs},
+    cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
         connect::for_upgrade,
         platform::{CHART, Conventions, LoginDefaults, OPERATOR},

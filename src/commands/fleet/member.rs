@@ -470,7 +470,7 @@ impl Member {
 mod tests {
     use super::*;
     use crate::{
-        cli::{self, Cli},
+        cli::Cli,
         commands::output::screen,
     };
 

@@ -9,7 +9,7 @@ use crate::{
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
-        check::{missing_flag::MissingFlag, one_way_limit::OneWayLimit, remark},
+        check::{missing_flag::MissingFlag, one_way_limit::OneWayLimit},
         exit_code::ExitCode,
         fact::Fact,
         kube::chart_hold::{ALL_PODS, ChartHold},

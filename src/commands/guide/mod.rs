@@ -35,12 +35,11 @@ use super::{
     output::suggestions::Suggestions,
     preflight::strategy_of,
     process::signals,
-    request::{self, Request},
-    version_data,
+    request::Request,
 };
 use crate::{
     bao::TokenSource,
-    cli::{self, Cli, typed::Typed, upgrade::RollingArgs},
+    cli::{Cli, typed::Typed, upgrade::RollingArgs},
     decide::facts::versions::is_one_way,
     engine,
     error::Error,

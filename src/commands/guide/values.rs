@@ -14,7 +14,7 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         chart::{InstalledChart, TemplateOwner, helm_upgrade_to, nested},
-        check::{CheckId, finding::Verdict, remark},
+        check::{CheckId, finding::Verdict},
         config::server_config::Server,
         exit_code::ExitCode,
         image,

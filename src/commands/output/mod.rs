@@ -4,6 +4,6 @@ pub(super) mod error_document;
 pub(super) mod flush;
 pub(super) mod recording;
 pub(super) mod reports;
-pub mod screen;
+pub(super) mod screen;
 pub(super) mod show;
 pub(super) mod suggestions;

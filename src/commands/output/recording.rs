@@ -1,7 +1,6 @@
 //! Records a run's events and result for `baoctl replay` and `baoctl report`.
 
 use std::{
-    env,
     fs::{self, DirBuilder, File, OpenOptions},
     io,
     path::{Path, PathBuf},

@@ -17,7 +17,7 @@ use crate::{
 /// Builds the screen from the flags and the environment. Terminal support is detected separately
 /// for stdout and stderr.
 #[must_use]
-pub fn of(arguments: &OutputArgs) -> Screen {
+pub(crate) fn of(arguments: &OutputArgs) -> Screen {
     // Log lines would corrupt a live progress line, so `--verbose` selects plain progress.
     let progress = match arguments.progress {
         _ if arguments.quiet => ui::Progress::None,
@@ -38,7 +38,7 @@ pub fn of(arguments: &OutputArgs) -> Screen {
 /// Returns a screen with only the output format set, for use without parsed output flags, such as
 /// after a usage error.
 #[must_use]
-pub fn machine(wanted: Format) -> Screen {
+pub(crate) fn machine(wanted: Format) -> Screen {
     Screen {
         format: format(wanted),
         progress: ui::Progress::None,

@@ -27,7 +27,6 @@ use crate::{
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
-        check::remark,
         cluster::Cluster,
         exit_code::ExitCode,
         fact::Fact,

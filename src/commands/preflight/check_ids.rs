@@ -3,7 +3,6 @@
 use crate::{
     cli::{Command, change::WaiverArgs},
     commands::shown,
-    decide::preflight,
     error::Error,
     model::{
         advice::command,

@@ -1,8 +1,7 @@
 //! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
 use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
+    path::Path,
     time::Duration,
 };
 
@@ -18,17 +17,15 @@ use crate::{
         trial::{Planned, is_denied},
     },
     decide::{
-        assessment::Context,
         facts::{
-            cure, data_version, downtime, leadership, pending::changed_key, versions::consent,
+            data_version, downtime,
         },
         preflight::{
-            self, ExistingFile, Intent, Preflight, Report, Restart, Subject, TrialUse,
+            self, ExistingFile, Intent, Report, Restart, TrialUse,
             read_only::is_read_only, record, trial,
         },
         run_choice::work::Run,
-        safety::{checked_input, irreversible, replacement, services},
-        steps::order_choice,
+        safety::{irreversible, replacement},
     },
     engine::{self, examine::Occasion},
     k8s::{Candidate, Rollout},
@@ -37,22 +34,15 @@ use crate::{
             CheckId,
             finding::{Finding, Verdict, update},
             missing_flag::MissingFlag,
-            one_way_limit::OneWayLimit,
             waiver::Waiver,
         },
-        config::{change::Aspect, checked_input::ConfigVersion, server_config::ConfigChange},
+        config::change::Aspect,
         fact::Fact,
         kube::{probe::Target, replacement::Replacement, workload::Workload},
-        names::PodName,
         observation::Observation,
-        run::{
-            intent::{DriverChange, OrderChoice, StepDownVia},
-            record::RunRecord,
-            run_kind::RunKind,
-        },
+        run::record::RunRecord,
         survey::Survey,
-        trial::{Assignment, Proof, Reason, TrialMode},
-        version_data::VersionData,
+        trial::{Assignment, Proof, Reason},
     },
     ports::{Clock, Freshness, PortError, Probes as _, of_requests, within},
 };

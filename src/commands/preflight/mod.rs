@@ -39,7 +39,7 @@ use super::{
     trial::{self, LeaderAccess, Planned},
 };
 use crate::decide::{
-    preflight::{ExistingFile, Intent, TrialUse},
+    preflight::{Intent, TrialUse},
     run_choice::next::restart_to_check,
 };
 use crate::{
@@ -50,7 +50,7 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::{limits::START_TIMEOUT, storage_type},
+        facts::storage_type,
         preflight::{self, Restart, Subject, read_only::is_read_only},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal,
@@ -78,7 +78,7 @@ use crate::{
         fleet::FleetStrategy,
         observation::Observation,
         run::{
-            intent::{DriverChange, OrderChoice, StepDownVia},
+            intent::{DriverChange, StepDownVia},
             record::{PinnedTarget, RunRecord},
             run_kind::RunKind,
         },

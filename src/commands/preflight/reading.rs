@@ -1,6 +1,5 @@
 //! Reads the facts from which `decide` chooses a command's next work.
 
-use std::time::Duration;
 
 use jiff::Timestamp;
 
@@ -31,17 +30,14 @@ use crate::{
     },
     error::Error,
     model::{
-        assessment::ProblemId,
         config::{
-            checked_input::ConfigVersion,
-            pending_change::{Pending, PendingChange},
+            pending_change::Pending,
             server_config::Server,
         },
         evidence::{Evidence, VolumeVersion},
         fact::Fact,
-        observation::Observation,
     },
-    ports::{Clock, Inspection, Leases as _, of_requests, within},
+    ports::{Clock, Inspection, Leases as _},
 };
 
 pub(crate) struct Reading {

@@ -12,7 +12,7 @@ use crate::{
         server::connection_failure::ConnectionFailure,
         survey::Survey,
     },
-    ports::{Clock, PortError},
+    ports::Clock,
 };
 
 /// Stop retrying after this many consecutive evaluations in which a refused OpenBao login is the

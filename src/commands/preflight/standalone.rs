@@ -17,7 +17,6 @@ use crate::{
             finding::{Finding, Verdict},
         },
         names::ClusterRef,
-        observation::Observation,
     },
     ports::{Clock, within},
     ui::document::Document,

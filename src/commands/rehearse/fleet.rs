@@ -9,8 +9,6 @@ use tempfile::TempDir;
 use std::{
     cell::RefCell,
     collections::BTreeMap,
-    env, fs,
-    path::PathBuf,
     sync::{Arc, mpsc::sync_channel},
     thread,
     time::Duration,
@@ -26,14 +24,11 @@ use super::{
 };
 use crate::{
     cli::{fleet::RehearseFleetArgs, rehearse::Speed, target::TargetArgs},
-    commands::{
-        fleet::{
+    commands::fleet::{
             Extent, FleetRun,
             clusters::{Checked, Clusters, EventSink, Found, failure},
             member::{Member, Scope, Selected, Selection, Shared},
         },
-        process::run_id::nonce,
-    },
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     bao::TokenSource,
-    cli::{Cli, Command},
+    cli::Cli,
     commands::{
         connect::{
             api_server::ApiServer,
@@ -20,7 +20,7 @@ use crate::{
             session::{ConnectOptions, KubeSession, Session},
         },
         output::{show::Show, suggestions::Suggestions},
-        request::{self, Request},
+        request::Request,
         upgrade::{Invocation, execute},
     },
     engine::{Events, Stop},

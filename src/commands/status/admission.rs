@@ -4,11 +4,11 @@ use std::ffi::OsString;
 
 use crate::{
     bao::Transport,
-    cli::{self, Cli, output::Format, typed},
+    cli::{Cli, output::Format, typed},
     commands::{
         connect::session::{KubeSession, Session},
         output::{screen::machine, suggestions::Suggestions},
-        request::{self, Request},
+        request::Request,
     },
     decide::run_choice::{
         Beginning,

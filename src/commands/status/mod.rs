@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     bao::Transport,
-    cli::{Cli, kind::KindArg, status::StatusArgs, target::TargetArgs},
+    cli::{Cli, kind::KindArg, status::StatusArgs},
     decide::{
         assessment::{assess, withdraw_outage},
         diagnosis::login_advice,

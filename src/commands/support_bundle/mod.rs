@@ -187,7 +187,7 @@ async fn preflight_report<T: Transport, C: Clock + Clone + 'static>(
         cluster: None,
         to: arguments.to.clone().or(declared),
         image: if arguments.to.is_none() && cluster.operator_upgrade().is_some() {
-            (cluster.spec.image.clone())
+            cluster.spec.image.clone()
         } else {
             None
         },

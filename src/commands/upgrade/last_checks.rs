@@ -7,7 +7,7 @@ use crate::{
         connect::session::Session,
         output::show::Show,
         preflight::{
-            evaluation::{Checked, Checks, Evaluation},
+            evaluation::Checked,
             refusal::{refusal, refusal_with},
         },
         trial::{self, LeaderAccess, Planned, Tried},

@@ -18,7 +18,6 @@ use std::{cell::Cell, pin::pin, rc::Rc, sync::Arc};
 use futures::future::{Either, select};
 use tokio::sync::Notify;
 
-use self::success::Done;
 use super::{
     connect::{Destinations, Tls, for_upgrade, session::Session},
     output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
@@ -29,8 +28,8 @@ use super::{
 };
 use crate::{
     bao::Transport,
-    decide::run_choice::{policy::Policy, work::Work},
-    engine::{Events, Stop, StopReason, Verifier, data_version},
+    decide::run_choice::policy::Policy,
+    engine::{Events, Stop, StopReason, Verifier},
     error::Error,
     model::exit_code::ExitCode,
     ports::Clock,

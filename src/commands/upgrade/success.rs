@@ -4,11 +4,10 @@
 use super::{Exit, Next, Upgrade};
 use crate::{
     bao::Transport,
-    cli::trial::TrialArgs,
     commands::{
         output::show::Show,
         preflight::{
-            evaluation::{Evaluation, Options, check},
+            evaluation::{Evaluation, check},
             first_observation::FirstObservation,
             idle, idle_trial, pending,
             reading::Reading,
@@ -20,8 +19,7 @@ use crate::{
         facts::{pending::changed_key, storage_type},
         preflight::{TrialUse, idle::changed_again, missing_flags, without_change},
         run_choice::{
-            Goal, choose_on_any_storage, later_commit, next::restart_to_check, unattended,
-            work::Work,
+            Goal, later_commit, next::restart_to_check, unattended,
         },
         trial,
     },

@@ -19,7 +19,7 @@ use crate::model::{
 /// Why a pod fails to start. Each class has its own timeout: for example, a missing image stays
 /// missing, but a volume may need minutes to move to another node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Class {
+pub(crate) enum Class {
     /// The image cannot be pulled.
     Image,
     /// The process keeps exiting.
@@ -39,7 +39,7 @@ pub enum Class {
 impl Class {
     /// How long a pod may stay in this state before the run halts.
     #[must_use]
-    pub const fn timeout(self) -> Duration {
+    pub(crate) const fn timeout(self) -> Duration {
         match self {
             // Long enough for one slow registry response, or for two restarts with their back-off
             // of 10 s.
@@ -57,7 +57,7 @@ impl Class {
 
     /// The halt reason to report when the timeout expires.
     #[must_use]
-    pub const fn reason(self) -> HaltReason {
+    pub(crate) const fn reason(self) -> HaltReason {
         match self {
             Self::Image => HaltReason::ImagePullFailed,
             Self::CrashLoop | Self::Config => HaltReason::CrashLoop,
@@ -72,7 +72,7 @@ impl Class {
 /// Classifies a pod's failure. Returns `None` if the pod is Ready, terminating or starting
 /// normally.
 #[must_use]
-pub fn class(pod: &Pod) -> Option<Class> {
+pub(crate) fn class(pod: &Pod) -> Option<Class> {
     if pod.terminating || pod.ready {
         return None;
     }
@@ -131,7 +131,7 @@ pub(crate) fn has_unbound_claim(pod: &Pod) -> bool {
 
 /// Classifies a failure of the OpenBao container only.
 #[must_use]
-pub fn own(pod: &Pod) -> Option<Class> {
+pub(crate) fn own(pod: &Pod) -> Option<Class> {
     if pod.terminating || pod.ready {
         return None;
     }
@@ -141,14 +141,14 @@ pub fn own(pod: &Pod) -> Option<Class> {
 /// Whether a new image could fix the pod: the OpenBao container's image cannot be pulled, or the
 /// container keeps exiting. A configuration error, such as a missing Secret, does not count.
 #[must_use]
-pub fn new_template_may_fix(pod: &Pod) -> bool {
+pub(crate) fn new_template_may_fix(pod: &Pod) -> bool {
     pod.unschedulable.is_none() && matches!(own(pod), Some(Class::Image | Class::CrashLoop))
 }
 
 /// The init container or sidecar that keeps the pod from being Ready. A failed container is
 /// preferred over one that is only not ready.
 #[must_use]
-pub fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
+pub(crate) fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
     if pod.ready || pod.terminating || own(pod).is_some() {
         return None;
     }

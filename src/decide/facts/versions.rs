@@ -15,14 +15,14 @@ pub(crate) const NAMED_ADVISORIES: usize = 3;
 
 /// Whether `text` parses as `version`.
 #[must_use]
-pub fn is(text: &str, version: &Version) -> bool {
+pub(crate) fn is(text: &str, version: &Version) -> bool {
     text.parse().is_ok_and(|parsed: Version| parsed == *version)
 }
 
 /// Whether an upgrade is irreversible: once a server on `to` has been the leader, no server on
 /// `from` can lead again. That moment is the upgrade's point of no return.
 #[must_use]
-pub fn is_one_way(from: &Version, to: &Version) -> bool {
+pub(crate) fn is_one_way(from: &Version, to: &Version) -> bool {
     VersionData::built_in().is_irreversible(from, to)
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn menu<'a>(data: &'a VersionData, from: &Version) -> Vec<&'a Version
 /// Whether the run has yet to pass a point of no return: the upgrade is irreversible, the record
 /// does not show that the new version has led, and the run does not stop before promoting green.
 #[must_use]
-pub fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
+pub(crate) fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
     let passed = run
         .newest_active
         .as_ref()
@@ -93,7 +93,7 @@ pub fn has_point_of_no_return_ahead(run: &RunRecord) -> bool {
 /// Whether a blue/green run was asked to stop before green is promoted (`--until ready`). Until
 /// then, only the old version can lead.
 #[must_use]
-pub fn stops_before_the_door(run: &RunRecord) -> bool {
+pub(crate) fn stops_before_the_door(run: &RunRecord) -> bool {
     run.blue_green
         .as_ref()
         .is_some_and(|colours| colours.until == Until::Ready)
@@ -102,7 +102,7 @@ pub fn stops_before_the_door(run: &RunRecord) -> bool {
 /// Whether standbys of this version serve reads locally, which shows whether their setup succeeded.
 /// Before 2.5, a standby redirects every read (O20).
 #[must_use]
-pub fn standbys_read(version: &Version) -> bool {
+pub(crate) fn standbys_read(version: &Version) -> bool {
     version.line() >= (2, 5)
 }
 

@@ -55,7 +55,7 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
 /// accepted. Its original version and its earlier targets are accepted only until `status.upgrade`
 /// names the current target.
 #[must_use]
-pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+pub(crate) fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let version = cluster.spec.version.as_str();
     let declared = is(version, &run.target.version);
     let mut earlier = run
@@ -87,7 +87,7 @@ pub fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
 /// baoctl writes the target to the spec before it writes any phase to the status (S9). So if the
 /// status has a phase and the spec lacks the target, the spec was changed afterwards.
 #[must_use]
-pub fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+pub(crate) fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     if run.abandoned.is_some() {
         return None;
     }

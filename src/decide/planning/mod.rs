@@ -3,5 +3,5 @@
 pub(crate) mod outline;
 pub(super) mod outline_blue_green;
 pub(crate) mod permissions;
-pub mod planned_writes;
+pub(crate) mod planned_writes;
 pub(crate) mod without_leader_move;

@@ -16,7 +16,7 @@ use crate::model::{
     clippy::struct_excessive_bools,
     reason = "independent switches of the command line"
 )]
-pub struct Access {
+pub(crate) struct Access {
     /// The `(namespace, name)` of the ServiceAccount to impersonate for writes that the operator's
     /// admission policy would otherwise deny (`--as-operator`).
     pub as_operator: Option<(String, String)>,

@@ -30,7 +30,7 @@ use crate::{
 
 /// One example of each kind of write that the run will make, in a form that can be dry-run now.
 #[must_use]
-pub fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
+pub(crate) fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     if let Some(colours) = &run.blue_green {
         return of_blue_green(run, colours, observed);
     }

@@ -1,6 +1,6 @@
 //! Checks of autopilot's state and configuration.
 
-use super::{Preflight, without_login};
+use super::Preflight;
 use crate::{
     decide::{
         facts::{members::promotion, unseal},

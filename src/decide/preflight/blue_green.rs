@@ -8,7 +8,7 @@ use crate::model::{
     names::PodName,
 };
 
-use super::{Preflight, evaluate_fact, quota};
+use super::{Preflight, evaluate_fact};
 
 pub(super) fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     const ID: CheckId = CheckId::ColoursBlue;

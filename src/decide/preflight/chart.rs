@@ -13,7 +13,7 @@ use crate::model::{
     server::node::NodeView,
 };
 
-use super::{Preflight, doubt, evaluate_fact, read_only};
+use super::{Preflight, doubt, read_only};
 use crate::decide::{assessment::take_over_rollout, steps::chart_partition};
 
 /// With `RollingUpdate`, Kubernetes replaces each pod as soon as the previous one is Ready, so the

@@ -1,12 +1,12 @@
 //! Which findings do not stop a cure. Every other finding does, so a new check counts by default.
 
-use super::{Preflight, Subject, blocked};
+use super::{Preflight, Subject};
 use crate::{
     decide::facts::leadership,
     model::{
         assessment::{Problem, ProblemId},
         check::{
-            CheckId, Excuse, Need,
+            Excuse, Need,
             finding::{Finding, Verdict},
             missing_flag::MissingFlag,
         },

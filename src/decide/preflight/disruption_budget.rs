@@ -9,7 +9,7 @@ use crate::{
             CheckId,
             finding::Finding,
             missing_flag::MissingFlag,
-            remark::{self, Remark},
+            remark::Remark,
         },
         fact::Fact,
         kube::budget::DisruptionBudget,

@@ -13,7 +13,7 @@ use crate::model::{
     check::{
         CheckId, Scope, check_functions,
         finding::{self, Finding},
-        remark::{self, Remark},
+        remark::Remark,
     },
     cluster::Cluster,
     kube::workload::Workload,

@@ -6,7 +6,7 @@ use crate::{
     model::check::{
         Excuse, Waivable,
         finding::{Finding, Verdict},
-        remark::{self, Remark},
+        remark::Remark,
     },
 };
 

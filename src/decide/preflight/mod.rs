@@ -58,9 +58,8 @@ pub(crate) use self::{
     without_raft::{restart_offer, withdrawn_offer},
 };
 
-use std::time::Duration;
 
-use self::{evaluate::evaluate, problems::Problems, scaling::Scaling};
+use self::{evaluate::evaluate, problems::Problems};
 use super::{
     assessment::{Context, assess},
     facts::{self, pending::changed_key},
@@ -72,26 +71,16 @@ use crate::model::{
     assessment::Assessment,
     check::{
         CheckId,
-        finding::{self, Finding, Verdict},
-        one_way_limit::OneWayLimit,
-        remark,
+        finding::{Finding, Verdict},
         waiver::Waiver,
     },
-    cluster::{Cluster, ImageFailurePolicy},
-    config::{audit_device::AuditDevice, pending_spec::PendingSpec, server_config::Server},
-    evidence::Evidence,
     fact::Fact,
-    kube::{chart_hold::ChartHold, endpoint::Caller, replacement::Replacement},
-    names::PodName,
     run::{
         record::RunRecord,
         upgrade_line::{Opening, UpgradeLine},
     },
-    server::{dead_servers::Cleanup, login_failure::LoginFailure, reviewer_token::ReviewerToken},
     survey::Survey,
-    trial::{Assignment, Proof, TrialMode},
-    version::Version,
-    version_data::VersionData,
+    trial::{Assignment, Proof},
 };
 
 /// The input of every check.

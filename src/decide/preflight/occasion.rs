@@ -8,14 +8,11 @@ use super::{
 };
 use crate::{
     decide::safety::irreversible,
-    model::{
-        check::{
+    model::check::{
             CheckId, Excuse, When,
             finding::{Finding, Verdict},
             missing_flag::MissingFlag,
         },
-        config::pending_change::Pending,
-    },
 };
 
 /// What the checks are about.

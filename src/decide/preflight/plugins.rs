@@ -10,7 +10,7 @@ use crate::{
         check::{
             CheckId,
             finding::{Finding, Verdict},
-            remark::{self, Remark},
+            remark::Remark,
             waiver::Waiver,
         },
         config::server_config::Plugin,

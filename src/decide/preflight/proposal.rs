@@ -9,7 +9,7 @@ use crate::{
             finding::{Finding, Verdict},
             missing_flag::MissingFlag,
             one_way_limit::OneWayLimit,
-            remark::{self, Remark},
+            remark::Remark,
             waiver::Waiver,
         },
         config::{

@@ -1,6 +1,6 @@
 //! Checks of the Raft cluster.
 
-use super::{Preflight, Problems, evaluate_fact, per_pod, without_login};
+use super::{Preflight, Problems, evaluate_fact, per_pod};
 use crate::{
     decide::{
         facts::{downtime, leadership, members},
@@ -12,7 +12,6 @@ use crate::{
             CheckId,
             finding::{Finding, Verdict},
         },
-        config::server_config::Server,
         kube::workload::{Pod, Workload},
         names::PodName,
         observation::Observation,

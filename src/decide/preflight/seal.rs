@@ -17,7 +17,7 @@ use crate::{
         check::{CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
         config::server_config::{Gap, Plugin, SHAMIR, Server},
         server::{
-            backends::{NamespaceSeal, NamespaceSeals},
+            backends::NamespaceSeal,
             node::NodeView,
         },
         version_data::Feature,

@@ -8,7 +8,6 @@ use crate::{
             CheckId,
             finding::{Finding, Verdict},
         },
-        config::server_config::Server,
         run::record::RunRecord,
         survey::Survey,
     },

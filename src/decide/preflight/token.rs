@@ -1,6 +1,6 @@
 //! Checks of the OpenBao token, and how to create one that passes them.
 
-use super::{Preflight, evaluate_fact, without_login};
+use super::{Preflight, evaluate_fact};
 use crate::{
     decide::{diagnosis::login_advice, facts::leadership},
     model::{

@@ -14,8 +14,6 @@ use crate::{
             server_config::{SHAMIR, Server, config_written_at},
             setting::SealSecret,
         },
-        fact::Fact,
-        kube::replacement::Replacement,
         names::PodName,
         server::node::NodeView,
         trial::{Assignment, Proof, Reason, TrialMode},

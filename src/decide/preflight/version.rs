@@ -1,7 +1,7 @@
 //! Checks of the current and target versions.
 
 use super::{
-    Preflight, config::evaluate_pending, is_before_point_of_no_return, plugins, seal, with_image,
+    Preflight, config::evaluate_pending, is_before_point_of_no_return, seal, with_image,
 };
 use crate::{
     decide::{
@@ -20,10 +20,10 @@ use crate::{
         advice::next_step::NextStep,
         check::{
             CheckId,
-            finding::{Finding, Verdict},
+            finding::Finding,
             missing_flag::MissingFlag,
             one_way_limit::OneWayLimit,
-            remark::{self, Remark},
+            remark::Remark,
             waiver::Waiver,
         },
         fact::Fact,

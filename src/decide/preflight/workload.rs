@@ -1,6 +1,6 @@
 //! Checks of the StatefulSets.
 
-use super::{Preflight, Problems, disruption_budget, evaluate_fact, print_role};
+use super::{Preflight, Problems, evaluate_fact, print_role};
 use crate::{
     decide::{run_choice::declared, safety::gates, steps::chart_partition},
     model::{
@@ -9,7 +9,7 @@ use crate::{
             CheckId,
             finding::{Finding, Verdict},
             missing_flag::MissingFlag,
-            remark::{self, Remark},
+            remark::Remark,
             waiver::Waiver,
         },
         fact::Fact,

@@ -5,7 +5,7 @@ use crate::{
     decide::facts::versions::is_one_way,
     model::{
         advice::next_step::NextStep,
-        check::{CheckId, waiver::Waiver},
+        check::waiver::Waiver,
         run::{pause::PauseRequest, record::RunRecord},
         version::Version,
     },

@@ -14,10 +14,7 @@ use crate::{
         cluster::Cluster,
         image::repository,
         observation::Observation,
-        run::{
-            intent::Order,
-            record::{PinnedTarget, RunRecord},
-        },
+        run::record::{PinnedTarget, RunRecord},
         version::Version,
     },
 };

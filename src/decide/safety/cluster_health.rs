@@ -21,7 +21,7 @@ use crate::{
 /// Computes the cluster's health from an observation. `before` is the last known Raft
 /// configuration, which is used if the current one is unknown, as it is without a leader.
 #[must_use]
-pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> ClusterHealth {
+pub(crate) fn cluster_health(observed: &Observation, before: Option<&Membership>) -> ClusterHealth {
     let Some(voters) = observed.voters.known() else {
         return ClusterHealth {
             unseen: observed.voters.unknown().map(str::to_owned),
@@ -94,7 +94,7 @@ pub fn cluster_health(observed: &Observation, before: Option<&Membership>) -> Cl
 /// Returns the error if no voter responds although a quorum of their pods is Ready. That indicates
 /// a problem with the connection to the servers, not with the servers themselves.
 #[must_use]
-pub fn nodes_unseen(observed: &Observation) -> Option<String> {
+pub(crate) fn nodes_unseen(observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
     let mut why = None;
     for name in voters.pod_names() {
@@ -116,13 +116,13 @@ pub fn nodes_unseen(observed: &Observation) -> Option<String> {
 
 /// Whether the observation is complete enough to evaluate the cluster's health.
 #[must_use]
-pub fn is_seen(observed: &Observation) -> bool {
+pub(crate) fn is_seen(observed: &Observation) -> bool {
     observed.voters.known().is_some() && nodes_unseen(observed).is_none()
 }
 
 /// The current health or, if the cluster cannot be observed now, the last known health (`seen`).
 #[must_use]
-pub fn last_known_health(
+pub(crate) fn last_known_health(
     observed: &Observation,
     members: Option<&Membership>,
     seen: Option<&(Timestamp, ClusterHealth)>,

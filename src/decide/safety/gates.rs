@@ -31,7 +31,7 @@ use crate::{
 /// # Errors
 /// Returns a blocker if there is no leader, the servers disagree about it, or it was elected too
 /// recently.
-pub fn settled_leader<'a>(
+pub(crate) fn settled_leader<'a>(
     observed: &'a Observation,
     history: &History,
     now: Duration,
@@ -51,7 +51,7 @@ pub fn settled_leader<'a>(
 /// Returns the reasons why a pod is not healthy, regardless of the version that it runs. The same
 /// checks apply before a disruption (invariant S2) and before a pod counts as upgraded (S7).
 #[must_use]
-pub fn trouble(
+pub(crate) fn trouble(
     pool: Pool,
     pod: &Pod,
     record: &RunRecord,
@@ -178,7 +178,7 @@ fn index_blockers(pod: &Pod, observed: &Observation, history: &History) -> Optio
 /// observations. It may be cut off, so the remaining voters might be unable to commit once another
 /// pod is removed.
 #[must_use]
-pub fn step_trouble(
+pub(crate) fn step_trouble(
     pod: &Pod,
     observed: &Observation,
     history: &History,
@@ -200,7 +200,7 @@ pub fn step_trouble(
 /// Health is checked separately by [`trouble`]. The revision is compared instead of the pod's
 /// image, because an admission webhook may rewrite that image.
 #[must_use]
-pub fn on_target(
+pub(crate) fn on_target(
     pod: &Pod,
     workload: &Workload,
     record: &RunRecord,
@@ -216,7 +216,7 @@ pub fn on_target(
 /// Whether a pod was created from the current template, that template has the target image, and the
 /// pod is not still due for a restart.
 #[must_use]
-pub fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool {
+pub(crate) fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool {
     workload.is_observed()
         && record.target.is_image(workload.image.as_deref())
         && pod.revision == workload.update_revision
@@ -226,7 +226,7 @@ pub fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool {
 /// Returns a blocker if the pod's server reports a version other than the target. For a pod on the
 /// target revision, that means that the image does not contain the expected version.
 #[must_use]
-pub fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
+pub(crate) fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
     let version = observed.node(&pod.pod.name)?.version()?;
     (*version != record.target.version).then(|| Blocker::WrongVersion {
         pod: pod.pod.name.clone(),
@@ -238,7 +238,7 @@ pub fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) ->
 /// The blocker for a missing pod, with the cause if the StatefulSet has a `FailedCreate` event for
 /// it.
 #[must_use]
-pub fn missing(name: &PodName, workload: Option<&Workload>) -> Blocker {
+pub(crate) fn missing(name: &PodName, workload: Option<&Workload>) -> Blocker {
     let of_it = |warning: &&Warning| {
         warning.reason == "FailedCreate"
             && warning

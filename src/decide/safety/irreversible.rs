@@ -26,7 +26,7 @@ use crate::{
 
 /// The newest version that is leading now or is recorded as having led.
 #[must_use]
-pub fn newest_led<'a>(run: &'a RunRecord, observed: &'a Observation) -> Option<&'a Version> {
+pub(crate) fn newest_led<'a>(run: &'a RunRecord, observed: &'a Observation) -> Option<&'a Version> {
     newest_leading(run, observed)
         .into_iter()
         .chain(&run.newest_active)
@@ -55,7 +55,7 @@ pub(crate) fn newest_leading<'a>(
 
 /// Returns the newer version that has led, if that prevents `version` from becoming leader.
 #[must_use]
-pub fn shut_by<'a>(
+pub(crate) fn shut_by<'a>(
     version: &Version,
     run: &'a RunRecord,
     observed: &'a Observation,
@@ -174,7 +174,7 @@ pub(crate) fn needs_new_leader(run: &RunRecord, observed: &Observation) -> bool 
 /// Just before a step-down, baoctl writes to the run record that the new version has led. That
 /// write also counts, because later runs treat it as proof that the point was passed.
 #[must_use]
-pub fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
+pub(crate) fn opens(action: &Action, run: &RunRecord, observed: &Observation) -> bool {
     let is_beyond = |version: &Version| is_one_way(&run.from, version);
     let (leaves, restarts) = match action {
         Action::StepDown { node } => (&node.name, false),

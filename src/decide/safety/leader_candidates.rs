@@ -99,7 +99,7 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
 }
 
 /// Stores in the history which servers have shown that they can, or cannot, become active.
-pub fn remember(history: &mut History, observed: &Observation) {
+pub(crate) fn remember(history: &mut History, observed: &Observation) {
     for pod in observed.candidates_for_leader() {
         match observed.candidates.get(&pod.pod.name) {
             Some(Fact::Known(true)) => {
@@ -122,7 +122,7 @@ pub(crate) fn that_could_not(observed: &Observation) -> impl Iterator<Item = &Po
 
 /// The pods that must be probed for their ability to lead before this wait can end.
 #[must_use]
-pub fn to_be_asked(decision: &Decision) -> Vec<PodName> {
+pub(crate) fn to_be_asked(decision: &Decision) -> Vec<PodName> {
     let Decision::Wait { blockers } = decision else {
         return Vec::new();
     };

@@ -13,7 +13,7 @@ use crate::decide::{Decision, world::World};
 /// voters must be healthy, not only a majority: three servers tolerate one failure, and the planned
 /// restart uses it.
 #[must_use]
-pub fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blocker> {
+pub(crate) fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blocker> {
     if let Some(pending) = world.history.pending_step_down() {
         return vec![Blocker::SteppingDown {
             node: pending.node.name.clone(),
@@ -58,7 +58,7 @@ pub fn disturbing(world: &World<'_>, workload: &Workload, kind: Pool) -> Vec<Blo
 /// been cut off since it caught up. Call this after all other checks, because an entry counts as
 /// recent for only a few observations. `down` names a pod to skip because it is already down.
 #[must_use]
-pub fn in_step(world: &World<'_>, decision: Decision, down: Option<&PodName>) -> Decision {
+pub(crate) fn in_step(world: &World<'_>, decision: Decision, down: Option<&PodName>) -> Decision {
     if !matches!(decision, Decision::Act(_)) {
         return decision;
     }
@@ -73,7 +73,7 @@ pub fn in_step(world: &World<'_>, decision: Decision, down: Option<&PodName>) ->
 /// Returns a blocker for each voter, except `down`, that has not applied an entry committed during
 /// the last few observations.
 #[must_use]
-pub fn out_of_step(world: &World<'_>, down: Option<&PodName>) -> Vec<Blocker> {
+pub(crate) fn out_of_step(world: &World<'_>, down: Option<&PodName>) -> Vec<Blocker> {
     let voters = world.observed.voters.known();
     voters
         .into_iter()

@@ -1,13 +1,13 @@
 //! The safety gates: when a pod may be replaced or the leader moved.
 
 pub(crate) mod checked_input;
-pub mod cluster_health;
-pub mod gates;
+pub(crate) mod cluster_health;
+pub(crate) mod gates;
 pub(crate) mod idle;
-pub mod irreversible;
-pub mod leader_candidates;
-pub mod leaderless;
-pub mod may_disrupt;
+pub(crate) mod irreversible;
+pub(crate) mod leader_candidates;
+pub(crate) mod leaderless;
+pub(crate) mod may_disrupt;
 pub(crate) mod mounts;
 pub(crate) mod node_id;
 pub(crate) mod pod_deletion;

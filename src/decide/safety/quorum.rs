@@ -27,7 +27,7 @@ use crate::{
 /// voter would lose the quorum. The last check is skipped for a single voter, and for two with
 /// `--allow-downtime`. `down` names the pod to be stopped, if it is already down.
 #[must_use]
-pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
+pub(crate) fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
     world.observed.voters.known()?;
     if let Some(blocker) = stranger(world) {
         return Some(blocker);
@@ -55,7 +55,7 @@ pub fn margin(world: &World<'_>, down: Option<&PodName>) -> Option<Blocker> {
 
 /// Returns a blocker if a Raft voter has no matching pod, or if the Raft configuration is unknown.
 #[must_use]
-pub fn stranger(world: &World<'_>) -> Option<Blocker> {
+pub(crate) fn stranger(world: &World<'_>) -> Option<Blocker> {
     let membership = match &world.observed.membership {
         Fact::Known(membership) => membership,
         // Only the leader's Raft configuration is trusted, so it is unknown if there is no leader.
@@ -76,7 +76,7 @@ pub fn stranger(world: &World<'_>) -> Option<Blocker> {
 /// The IDs of the orphaned voters: those that match no pod of the voter StatefulSets (blue or
 /// green), or that match the same pod as an earlier voter.
 #[must_use]
-pub fn strangers(membership: &Membership, observed: &Observation) -> Vec<String> {
+pub(crate) fn strangers(membership: &Membership, observed: &Observation) -> Vec<String> {
     let mut pods = Vec::new();
     let expected: Vec<PodName> = observed.possible_voters().collect();
     membership
@@ -133,7 +133,7 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
 }
 
 /// The voters that respond and are unsealed.
-pub fn alive<'a>(
+pub(crate) fn alive<'a>(
     membership: &'a Membership,
     observed: &'a Observation,
 ) -> impl Iterator<Item = &'a PodName> {

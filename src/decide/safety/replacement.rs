@@ -8,7 +8,7 @@ use crate::{
         check::{
             CheckId,
             finding::{Finding, Verdict},
-            remark::{self, Remark},
+            remark::Remark,
             waiver::Waiver,
         },
         config::change::Aspect,

@@ -28,7 +28,7 @@ use crate::{
 
 /// Returns the reason if the operator cannot safely replace the remaining old pods.
 #[must_use]
-pub fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str> {
+pub(crate) fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str> {
     let voters = observed.workload(Pool::Voters);
     if voters.is_some_and(|voters| old(voters).is_empty()) {
         // No old pod remains for the operator to replace.

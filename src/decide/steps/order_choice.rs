@@ -21,7 +21,7 @@ use crate::{
 /// uses leader-last, which moves leadership once regardless of which pod leads. If the writes for
 /// leader-last are denied, it falls back to reverse-ordinal, which may need several step-downs.
 #[must_use]
-pub fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
+pub(crate) fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (Order, String) {
     if survey
         .observed
         .voters
@@ -104,7 +104,7 @@ fn leader_last_denied(survey: &Survey) -> Option<String> {
 
 /// How often leadership is expected to move.
 #[must_use]
-pub fn expected_moves(order: Order, leader: Option<u32>, replicas: u32) -> u32 {
+pub(crate) fn expected_moves(order: Order, leader: Option<u32>, replicas: u32) -> u32 {
     match (order, leader) {
         _ if replicas < 2 => 0,
         (Order::LeaderLast, _) | (Order::ReverseOrdinal, Some(0)) => 1,

@@ -31,7 +31,7 @@ use crate::{
 
 /// Whether a StatefulSet needs another step.
 #[derive(Debug)]
-pub enum Next {
+pub(crate) enum Next {
     /// It needs no step: this observation shows all its pods healthy and on the target, or it has
     /// none.
     Done,
@@ -50,7 +50,7 @@ pub(crate) fn first(world: &World<'_>) -> Option<Decision> {
 
 /// Decides the next step for the StatefulSet of the voters or of the read replicas.
 #[must_use]
-pub fn next(world: &World<'_>, kind: Pool) -> Next {
+pub(crate) fn next(world: &World<'_>, kind: Pool) -> Next {
     let workload = match (kind, &world.observed.voters, &world.observed.read_replicas) {
         (Pool::Voters, Fact::Known(workload), _)
         | (Pool::ReadReplicas, _, Fact::Known(Some(workload))) => workload,
@@ -89,7 +89,7 @@ pub fn next(world: &World<'_>, kind: Pool) -> Next {
 /// before the target is written to the spec, so that no pod is replaced if the operator is unpaused
 /// and applies the new template.
 #[must_use]
-pub fn hold(world: &World<'_>) -> Option<Decision> {
+pub(crate) fn hold(world: &World<'_>) -> Option<Decision> {
     for kind in [Pool::ReadReplicas, Pool::Voters] {
         let Some(workload) = world.observed.workload(kind) else {
             continue;
@@ -214,7 +214,7 @@ fn is_completed(world: &World<'_>) -> bool {
 
 /// The voters and read replicas that are healthy and on the target in this observation.
 #[must_use]
-pub fn done(world: &World<'_>) -> BTreeSet<PodName> {
+pub(crate) fn done(world: &World<'_>) -> BTreeSet<PodName> {
     let mut done = BTreeSet::new();
     for kind in [Pool::ReadReplicas, Pool::Voters] {
         let Some(workload) = world.observed.workload(kind) else {

@@ -16,7 +16,7 @@ use crate::{
         cluster::Cluster,
         fact::Fact,
         kube::workload::Workload,
-        names::{PodName, Pool},
+        names::Pool,
         run::{
             action::Action,
             blocker::Blocker,

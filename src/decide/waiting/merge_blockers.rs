@@ -17,7 +17,7 @@ const BUDGET_IS_SLOW: Duration = Duration::from_secs(10);
 
 /// Replaces blockers that are only symptoms with the blocker for their cause.
 #[must_use]
-pub fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
+pub(crate) fn joined(mut blockers: Vec<Blocker>, world: &World<'_>) -> Vec<Blocker> {
     if let Some(why) = cluster_health::nodes_unseen(world.observed) {
         // If no server can be reached, the blockers for individual servers are meaningless.
         return vec![Blocker::Unseen {

@@ -2,6 +2,6 @@
 
 pub(super) mod blocked_eviction;
 pub(crate) mod deadlines;
-pub mod merge_blockers;
-pub mod requeue;
-pub mod timeouts;
+pub(crate) mod merge_blockers;
+pub(crate) mod requeue;
+pub(crate) mod timeouts;

@@ -28,7 +28,7 @@ pub(crate) const SOON: Duration = Duration::from_secs(2);
 /// The maximum time until the next observation: the shortest interval that any blocker needs. It is
 /// capped at [`RECHECK`], so that a change of leader is noticed.
 #[must_use]
-pub fn after(blockers: &[Blocker], world: &World<'_>) -> Duration {
+pub(crate) fn after(blockers: &[Blocker], world: &World<'_>) -> Duration {
     blockers
         .iter()
         .map(|blocker| after_one(blocker, world))
@@ -139,7 +139,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
 /// direct read from the API server, so reading the watch cache first would cost an extra
 /// observation.
 #[must_use]
-pub fn ends_in_release(blockers: &[Blocker], world: &World<'_>) -> bool {
+pub(crate) fn ends_in_release(blockers: &[Blocker], world: &World<'_>) -> bool {
     match blockers {
         // Under `OnDelete`, the run waits for the controller only just before an eviction.
         [Blocker::NotObserved { .. }] => {

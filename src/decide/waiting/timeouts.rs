@@ -30,7 +30,7 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// so the third pod has as much time as the first (strimzi#3710 shows the problem with a shared
 /// deadline).
 #[must_use]
-pub fn bounded(mut decision: Decision, world: &World<'_>) -> Decision {
+pub(crate) fn bounded(mut decision: Decision, world: &World<'_>) -> Decision {
     let Decision::Wait { blockers } = &mut decision else {
         return decision;
     };
@@ -45,7 +45,7 @@ pub fn bounded(mut decision: Decision, world: &World<'_>) -> Decision {
 
 /// How long until the first of these waits becomes a halt.
 #[must_use]
-pub fn left(blockers: &[Blocker], world: &World<'_>) -> Option<Duration> {
+pub(crate) fn left(blockers: &[Blocker], world: &World<'_>) -> Option<Duration> {
     blockers
         .iter()
         .map(|blocker| {

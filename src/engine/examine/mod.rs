@@ -18,14 +18,12 @@ use crate::{
         facts::{data_version, storage_advice},
     },
     model::{
-        config::pending_change::Pending,
         evidence::{Evidence, VolumeVersion},
         fact::Fact,
         names::PodName,
         observation::Observation,
         repair::Repair,
         server::pod_client::PodClients,
-        survey::Survey,
     },
     ports::{
         BaoNodes, Clock, Inspection, PortError, Probes, Workloads as _, repair::RepairKube, within,

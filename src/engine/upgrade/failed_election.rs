@@ -6,7 +6,7 @@ use crate::{
     decide::{Decision, safety::leader_candidates},
     engine::{Bao, Kube},
     model::observation::Observation,
-    ports::{BaoNodes as _, Clock, Workloads},
+    ports::{Clock, Workloads},
 };
 
 impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {

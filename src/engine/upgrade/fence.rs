@@ -15,7 +15,7 @@ use crate::{
         observation::Observation,
         run::halt::{Halt, HaltReason},
     },
-    ports::{BaoNodes as _, Checkpoints, Clock, Freshness, PortError},
+    ports::{Checkpoints, Clock, Freshness, PortError},
 };
 
 /// How long renewals of the Lease may keep failing before the run halts. The run writes nothing

@@ -31,7 +31,7 @@ use crate::{
             record::LastHalt,
         },
     },
-    ports::{BaoNodes as _, Clock, PortError, WriteMode},
+    ports::{Clock, PortError, WriteMode},
 };
 
 /// How long the operator's status controller takes to react to a write.

@@ -25,7 +25,7 @@ use crate::{
             record::RunRecord,
         },
     },
-    ports::{BaoNodes as _, Clock, Colours},
+    ports::{Clock, Colours},
 };
 
 /// How many events and log lines of a failed hook are shown.

@@ -7,7 +7,7 @@ use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     engine::{Bao, Kube},
     model::{names::Pool, observation::Observation, run::blocker::Blocker},
-    ports::{BaoNodes as _, Clock, Freshness, Workloads},
+    ports::{Clock, Freshness, Workloads},
 };
 
 /// How long to poll only the StatefulSet. Its controller sees a change within 10 to 40 ms. A longer

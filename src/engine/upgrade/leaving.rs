@@ -11,7 +11,7 @@ use crate::{
     },
     engine::{Bao, Kube, lease::Ownership},
     model::observation::Observation,
-    ports::{BaoNodes as _, Clock, Freshness},
+    ports::{Clock, Freshness},
 };
 
 /// How many times to check the hold, because other writers may change it concurrently.

@@ -17,7 +17,7 @@ use crate::{
         run::blocker::Blocker,
         server::{node::NodeView, raft::Identity},
     },
-    ports::{BaoNodes as _, Clock, Inspection, Workloads},
+    ports::{Clock, Inspection, Workloads},
 };
 
 /// How long to cache the Services. No watch reports their changes.

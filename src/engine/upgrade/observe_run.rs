@@ -15,7 +15,7 @@ use crate::{
     },
     event::EventKind,
     model::{observation::Observation, run::blocker::Blocker},
-    ports::{BaoNodes as _, Clock, Freshness},
+    ports::{Clock, Freshness},
 };
 
 /// How long to cache the blue/green Service, ConfigMaps and PVCs. No watch covers them, and reading

@@ -15,7 +15,7 @@ use crate::{
             halt_cause::HaltCause,
         },
     },
-    ports::{BaoNodes as _, Clock, WriteMode},
+    ports::{Clock, WriteMode},
 };
 
 /// How long the entries may keep failing before the run halts.

@@ -13,7 +13,7 @@ use crate::{
     engine::{Bao, Kube},
     event::EventKind,
     model::{names::Pool, observation::Observation, run::blocker::Blocker},
-    ports::{BaoNodes as _, Clock},
+    ports::Clock,
 };
 
 /// How often an ongoing wait is reported again.

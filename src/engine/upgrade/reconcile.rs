@@ -35,7 +35,7 @@ use crate::{
         },
         server::dead_servers::Cleanup,
     },
-    ports::{BaoNodes as _, Clock, Freshness, within_or},
+    ports::{Clock, Freshness, within_or},
 };
 
 /// One run of an upgrade.

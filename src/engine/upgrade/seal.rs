@@ -17,7 +17,7 @@ use crate::{
             halt_cause::HaltCause,
         },
     },
-    ports::{BaoNodes as _, Clock, Probes},
+    ports::{Clock, Probes},
 };
 
 const SERVICE: &str = "a working seal";

@@ -13,7 +13,7 @@ use crate::{
     },
     engine::{Bao, Kube},
     model::{kube::workload::Pod, observation::Observation},
-    ports::{BaoNodes as _, Clock, Workloads as _},
+    ports::{Clock, Workloads as _},
 };
 
 /// The longest time between two reads of one log.

@@ -7,7 +7,7 @@ use crate::{
     decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase, steps::statefulset_step},
     engine::{Bao, Kube, lease::Ownership},
     model::observation::Observation,
-    ports::{BaoNodes as _, Clock, Freshness, within},
+    ports::{Clock, Freshness, within},
 };
 
 /// Each write restarts the wait for an idle operator, so baoctl must not compete with another writer forever.

@@ -18,7 +18,7 @@ use crate::{
         config::server_config::{self, Server},
         kube::{
             probe::{Probe, ProbeKind},
-            workload::{Pod, Workload},
+            workload::Pod,
         },
         observation::Observation,
         run::{

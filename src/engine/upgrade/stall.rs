@@ -17,7 +17,7 @@ use crate::{
         assessment::Problem,
         observation::Observation,
     },
-    ports::{BaoNodes as _, Checkpoints as _, Clock, Freshness, Workloads as _},
+    ports::{Checkpoints as _, Clock, Freshness, Workloads as _},
 };
 
 /// The time limit for an examination that delays a run. Finding that a server hangs takes 10 s.

@@ -11,7 +11,7 @@ use crate::{
         observation::Observation,
         run::action::{Action, Hold},
     },
-    ports::{BaoNodes as _, Checkpoints as _, Clock, Freshness, Workloads as _},
+    ports::{Checkpoints as _, Clock, Freshness, Workloads as _},
 };
 
 /// How long to wait before resending a write that sets the update strategy while the operator is

@@ -19,7 +19,7 @@ use crate::{
             verification::{VerifyPoint, describe},
         },
     },
-    ports::{BaoNodes as _, Clock, Execution, VerifyCommand},
+    ports::{Clock, Execution, VerifyCommand},
 };
 
 /// The `--verify` command, the points at which it has passed in this process, and its current

@@ -13,7 +13,7 @@ mod scheduling;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeMap, rc::Rc, time::Duration};
+use std::{rc::Rc, time::Duration};
 
 use futures::future::try_join_all;
 use k8s_openapi::api::{
@@ -47,7 +47,7 @@ use crate::{
         names::{PodName, Pool},
     },
     ports::{
-        Clock, Freshness, Inspection, PortError, Replacements, SendBy, examine::ExamineKube as _,
+        Clock, Freshness, Inspection, PortError, Replacements, SendBy,
     },
 };
 

@@ -18,7 +18,7 @@ use crate::{
             probe::{Probe, ProbeKind, Target},
             workload::Workload,
         },
-        names::{PodName, Pool},
+        names::Pool,
     },
     ports::{Clock, Freshness, PortError},
 };

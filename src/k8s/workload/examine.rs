@@ -1,27 +1,19 @@
 //! The reads of an examination.
 
-use std::collections::BTreeMap;
 
-use k8s_openapi::api::core::v1::{Container, Pod, PodAffinityTerm};
-use kube::{
-    ResourceExt as _,
-    core::{Selector, SelectorExt as _},
-};
 use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 
-use super::liveness;
 use crate::{
-    k8s::{adapter::Kube, client::errors::clean, names::CONTAINER},
+    k8s::adapter::Kube,
     model::{
         kube::{
             chart_hold::ChartHold,
             kube_node::{KubeNode, Nodes},
-            workload::LastExit,
         },
         names::PodName,
         server::validity::Validity,
     },
-    ports::{Clock, Freshness, PortError, examine::ExamineKube},
+    ports::{Clock, PortError, examine::ExamineKube},
 };
 
 impl<C: Clock + 'static> ExamineKube for Kube<C> {

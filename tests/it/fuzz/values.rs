@@ -5,7 +5,7 @@ use std::time::Duration;
 use baoctl::{
     cli::{Cli, duration},
     k8s::OperatorAccount,
-    model::{names::ClusterRef, version::Version},
+    model::version::Version,
     ui::style::printable,
 };
 use clap::Parser;

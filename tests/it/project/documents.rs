@@ -9,7 +9,7 @@ use std::{
 };
 
 use baoctl::{cli::Cli, sim::scenario::Scenario};
-use clap::{CommandFactory as _, error::ErrorKind};
+use clap::error::ErrorKind;
 use k8s_openapi::api::{batch::v1::Job, core::v1::ServiceAccount, rbac::v1::RoleBinding};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;

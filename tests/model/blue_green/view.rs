@@ -31,7 +31,6 @@ use baoctl::{
         observation::Observation,
         run::{
             action::MemberChange,
-            intent::Order,
             record::{PinnedTarget, RunRecord},
         },
         server::{

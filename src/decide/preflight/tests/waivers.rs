@@ -1,13 +1,10 @@
 //! Tests of waivers, and of the checks that only warn on resume because the run waits for them.
 
 use super::{Healthy, Mutation};
-use crate::{
-    decide::preflight::Preflight,
-    model::{
+use crate::model::{
         check::{finding::Verdict, waiver::Waiver},
         fact::Fact,
-    },
-};
+    };
 
 fn ignore(id: &str) -> Waiver {
     Waiver::IgnoreCheck(id.into())

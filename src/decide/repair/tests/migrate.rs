@@ -6,7 +6,7 @@ use crate::{
     model::{
         advice::next_step::{self, NextStep},
         chart::{Chart, TemplateOwner},
-        config::{server_config::Server, store::Store},
+        config::store::Store,
         kube::workload::UpdateStrategy,
         repair::{ClaimState, FileOperation, MountedStore, Stage},
     },

@@ -11,7 +11,6 @@ use crate::{
         names::{PodRef, Pool},
         run::{
             action::Hold,
-            intent::Order,
             record::{PinnedTarget, RunRecord},
         },
         version::Version,

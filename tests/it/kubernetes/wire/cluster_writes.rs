@@ -3,7 +3,6 @@
 use baoctl::{
     model::{
         run::{
-            intent::Order,
             pause::PauseRequest,
             record::{PinnedTarget, RunRecord},
         },

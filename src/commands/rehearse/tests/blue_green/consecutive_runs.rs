@@ -27,7 +27,7 @@ use crate::{
         config::checked_input::CheckedInput,
         run::{
             action::Action,
-            intent::{DriverChange, Order, StepDownVia},
+            intent::{DriverChange, StepDownVia},
             record::{PinnedTarget, RunRecord},
         },
     },
