@@ -96,7 +96,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             }
         }
         if !found.mounted.is_empty() {
-            let catalog = self.read_if_allowed(leader, ("", "sys/plugins/catalog"), &mut found);
+            let catalog = self.read_if_allowed(leader, "", "sys/plugins/catalog", &mut found);
             let catalog: Option<Catalog> = catalog.await?;
             let entries = catalog.into_iter().flat_map(|catalog| catalog.detailed);
             for entry in entries.filter(|entry| !entry.builtin) {
@@ -142,9 +142,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         found: &mut Backends,
     ) -> Result<Vec<String>, PortError> {
         for (path, kind, prefix) in [("sys/auth", "auth", "auth/"), ("sys/mounts", "secret", "")] {
-            let mounts: Option<BTreeMap<String, MountBody>> = self
-                .read_if_allowed(leader, (namespace, path), found)
-                .await?;
+            let mounts: Option<BTreeMap<String, MountBody>> =
+                self.read_if_allowed(leader, namespace, path, found).await?;
             for (within, mount) in mounts.into_iter().flatten() {
                 found.mounted.push(Backend {
                     path: clean(&format!("{namespace}{prefix}{within}")),
@@ -159,7 +158,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
                 });
             }
         }
-        let list = self.read_if_allowed(leader, (namespace, NAMESPACES), found);
+        let list = self.read_if_allowed(leader, namespace, NAMESPACES, found);
         let children = match list.await {
             // OpenBao responds to an empty list with 404.
             Err(PortError::NotFound(_)) => None,
@@ -281,7 +280,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     async fn read_if_allowed<U: DeserializeOwned>(
         &self,
         leader: &Pod,
-        (namespace, path): (&str, &str),
+        namespace: &str,
+        path: &str,
         found: &mut Backends,
     ) -> Result<Option<U>, PortError> {
         match data(

@@ -111,12 +111,12 @@ fn run(cli: &Cli) -> ExitCode {
         .and_then(|()| files.map_or(Ok(()), reports::check));
     let data_file = cli.command.version_data();
     let flags = Suggestions::of(&cli.typed);
-    let command = (&flags, Kind::of(&cli.command));
+    let kind = Kind::of(&cli.command);
     if let Err(error) = ready {
-        return fail(command, screen, &error, None);
+        return fail(&flags, kind, screen, &error, None);
     }
     defect::caught(|| dispatch(cli, &version_data::load(data_file)?, screen))
-        .unwrap_or_else(|error| fail(command, screen, &error, files))
+        .unwrap_or_else(|error| fail(&flags, kind, screen, &error, files))
 }
 
 /// Calls the command's function. Commands that need a cluster are `async` and run through
@@ -191,7 +191,8 @@ pub fn shown(written: io::Result<()>, code: ExitCode) -> Result<ExitCode, Error>
 /// output format is machine-readable, also prints the error in the kind of document that the
 /// command normally prints.
 fn fail(
-    (flags, kind): (&Suggestions, Kind),
+    flags: &Suggestions,
+    kind: Kind,
     screen: Screen,
     error: &Error,
     files: Option<&ReportArgs>,

@@ -102,8 +102,7 @@ pub(super) async fn run(
             let groups = target
                 .api_group
                 .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]);
-            let cluster = (kind, &reference);
-            account.grants(purpose, cluster, &groups, &arguments.subject)
+            account.grants(purpose, kind, &reference, &groups, &arguments.subject)
         };
         if kind != ClusterKind::OpenBaoCluster && purpose != Purpose::Pause {
             let writes = purpose.writes();
@@ -262,7 +261,7 @@ pub(super) fn for_cluster(
         kind => kind,
     };
     let groups = (conventions.api_groups)(cluster);
-    let mut grants = account.grants(purpose, (kind, &cluster.reference), &groups, subjects);
+    let mut grants = account.grants(purpose, kind, &cluster.reference, &groups, subjects);
     if cluster.operator.authorizes_references() && purpose.writes() {
         grants.allow_references(
             &cluster.reference,
@@ -277,7 +276,8 @@ impl Account {
     fn grants(
         &self,
         purpose: Purpose,
-        cluster: (ClusterKind, &ClusterRef),
+        kind: ClusterKind,
+        cluster: &ClusterRef,
         groups: &[ApiGroup],
         subjects: &[Subject],
     ) -> Grants {
@@ -285,7 +285,8 @@ impl Account {
             .operator
             .as_ref()
             .map(|(namespace, name)| (&**namespace, &**name));
-        let mut grants = Grants::least_in(groups, purpose.base(), cluster, operator, subjects);
+        let mut grants =
+            Grants::least_in(groups, purpose.base(), kind, cluster, operator, subjects);
         if let Some(name) = self.logs_in_as.as_ref()
             && purpose != Purpose::Pause
         {
@@ -297,13 +298,13 @@ impl Account {
                 (None, true) => LockAccess::Maintenance,
                 (None, false) => LockAccess::None,
             };
-            purpose.extend(&mut grants, cluster, groups, lock, &self.storage);
+            purpose.extend(&mut grants, kind, cluster, groups, lock, &self.storage);
         }
         if self.holds_rollout && purpose.writes() {
-            grants.allow_hold(cluster.1);
+            grants.allow_hold(cluster);
         }
         let has_trial = purpose.writes() && purpose != Purpose::Pause;
-        let is_chart = cluster.0 != ClusterKind::OpenBaoCluster && purpose == purpose.base();
+        let is_chart = kind != ClusterKind::OpenBaoCluster && purpose == purpose.base();
         if has_trial || is_chart && purpose == Purpose::Status {
             grants.allow_comparison();
         }
@@ -311,16 +312,16 @@ impl Account {
             grants.allow_cron_jobs();
         }
         if has_trial && !self.omits_trial {
-            grants.allow_trial(cluster.1);
+            grants.allow_trial(cluster);
             if is_chart {
-                grants.allow_update_in_place(cluster.1);
+                grants.allow_update_in_place(cluster);
             }
         }
-        if self.step_down == StepDownArg::Job && cluster.0 == ClusterKind::OpenBaoCluster {
+        if self.step_down == StepDownArg::Job && kind == ClusterKind::OpenBaoCluster {
             grants.allow_step_down_job(operator.is_some(), self.maintenance);
         }
         if self.maintenance && purpose.writes() {
-            grants.allow_maintenance(cluster.1, groups);
+            grants.allow_maintenance(cluster, groups);
         }
         grants
     }

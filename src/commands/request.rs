@@ -23,9 +23,9 @@ use crate::{
         upgrade::UpgradeCommand,
     },
     decide::run_choice::{
-            ColourGoal, ColourOptions, Goal,
-            policy::{Consent, EndsPause, Policy},
-        },
+        ColourGoal, ColourOptions, Goal,
+        policy::{Consent, EndsPause, Policy},
+    },
     error::Error,
     model::{
         check::{CheckId, waiver::Waiver},

@@ -74,9 +74,9 @@ pub(super) async fn save(
     let cluster = kubernetes.cluster().await?;
     let file = &snapshot_path(path, &cluster.reference, kubernetes.clock.wall());
     check(file)?;
-    let access = (&arguments.access, Use::Read);
+    let used = Use::Read;
     let session = kubernetes
-        .open_session(cluster, access, StepDownVia::Direct)
+        .open_session(cluster, &arguments.access, used, StepDownVia::Direct)
         .await?;
     if let Some(error) = &session.no_trust {
         return Err(error.repeated());
@@ -267,8 +267,7 @@ pub(super) fn verify(
         *message = format!("{message}, written by OpenBao {version}");
     }
     if let Some(skeleton) = skeleton {
-        let trial =
-            snapshot_trial::run(target, screen, cluster, (&contents, skeleton), &mut result);
+        let trial = snapshot_trial::run(target, screen, cluster, &contents, skeleton, &mut result);
         wait_for(Box::pin(trial))?;
     }
     result.from = contents.version;

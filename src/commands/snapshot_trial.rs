@@ -25,7 +25,8 @@ pub(super) async fn run(
     target: &TargetArgs,
     screen: Screen,
     name: Option<&str>,
-    (contents, skeleton): (&Contents, Result<Skeleton, String>),
+    contents: &Contents,
+    skeleton: Result<Skeleton, String>,
     result: &mut UpgradeResult,
 ) -> Result<(), Error> {
     if contents.seal.as_deref() == Some(SHAMIR) {

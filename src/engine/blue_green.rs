@@ -42,7 +42,7 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
         match known {
             Some(known) => known,
             // Boxed, so that observations without blue/green do not reserve space for six requests.
-            None => Box::pin(parts(ports, cluster, (blue, green)))
+            None => Box::pin(parts(ports, cluster, blue, green))
                 .await
                 .map(Some)
                 .into(),
@@ -85,7 +85,8 @@ pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
 pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
-    (blue, green): (&Revision, &Revision),
+    blue: &Revision,
+    green: &Revision,
 ) -> Result<ColourParts, PortError> {
     let kube = ports.kube;
     let (public_service, self_init, green_config, blue_config, green_volumes, blue_volumes) = futures::try_join!(

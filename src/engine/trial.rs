@@ -408,7 +408,8 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
     /// shows a failure.
     async fn until(
         &self,
-        (stage, limit): (Stage, Duration),
+        stage: Stage,
+        limit: Duration,
         scope: fn(&[String]) -> &[String],
         is_done: impl AsyncFn(&[String]) -> bool,
     ) -> Result<Vec<String>, Early> {
@@ -441,12 +442,8 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
 
     async fn lead(&self, pod: &Pod, limit: Duration) -> Result<TemporaryRoot, Early> {
         self.request(self.pod.launch(Stage::Lead)).await?;
-        self.until(
-            (Stage::Lead, limit),
-            |it| it,
-            async |it| log::has_started(it),
-        )
-        .await?;
+        self.until(Stage::Lead, limit, |it| it, async |it| log::has_started(it))
+            .await?;
         // From here on, an error comes from the server and not from the connection to it.
         let view = self
             .request(async { Ok(self.server.view(pod).await) })
@@ -478,7 +475,8 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             }
         };
         self.until(
-            (Stage::Lead, STAGE),
+            Stage::Lead,
+            STAGE,
             |it| it,
             async |it| self.leads(pod, it).await,
         )
@@ -500,7 +498,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         }
         let is_done = async |it: &[String]| self.leads(pod, it).await;
         let lines = self
-            .until((Stage::Load, LONG_STAGE), log::after_restore, is_done)
+            .until(Stage::Load, LONG_STAGE, log::after_restore, is_done)
             .await?;
         let (loaded, dead) = log::mounts(&lines);
         if loaded == 0 {

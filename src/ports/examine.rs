@@ -1,6 +1,5 @@
 //! The reads of an examination from Kubernetes.
 
-
 use super::PortError;
 use crate::model::{
     kube::{

@@ -31,7 +31,7 @@ fn end(now: SimTime, lasts: Option<std::time::Duration>) -> SimTime {
 }
 
 /// Builds a fault that rejects the next `left` writes with HTTP status `code`.
-fn refused((code, left): (u16, u32), to: Option<WrittenTo>) -> WriteFault {
+fn refused(code: u16, left: u32, to: Option<WrittenTo>) -> WriteFault {
     WriteFault {
         verb: "*".to_owned(),
         kind: None,
@@ -59,7 +59,7 @@ impl World {
             Fault::Suspend { lasts } => self.suspend(now + *lasts),
             Fault::SecondDriver {} => self.second_driver(),
             Fault::Answer { status, times, to } => {
-                let fault = refused((*status, *times), *to);
+                let fault = refused(*status, *times, *to);
                 self.kubernetes.faults().writes.push(fault);
             }
             Fault::LoseRequests { times } => self.link.lost_requests += times,

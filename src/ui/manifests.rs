@@ -172,7 +172,7 @@ mod tests {
             for purpose in Purpose::BASIC {
                 let operator = Some((namespace, name));
                 let kind = ClusterKind::OpenBaoCluster;
-                let grants = Grants::least(purpose, (kind, &cluster), operator, &subjects);
+                let grants = Grants::least(purpose, kind, &cluster, operator, &subjects);
                 let mut lines = Vec::new();
                 let mut text = Vec::new();
                 yaml(&mut lines, &grants).expect("written");

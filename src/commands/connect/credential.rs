@@ -91,7 +91,8 @@ impl From<ImplicitToken> for Credential {
 /// Chooses the credential from the flags, the environment and the defaults for operator or Helm
 /// chart clusters.
 pub(super) async fn choose(
-    (access, used): (&AccessArgs, Use<'_>),
+    access: &AccessArgs,
+    used: Use<'_>,
     given: Option<GivenToken>,
     kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,

@@ -17,7 +17,8 @@ use crate::{
 /// has named none.
 pub(super) async fn remains(
     client: &k8s::Client,
-    (clock, timeout): (&impl Clock, Duration),
+    clock: &impl Clock,
+    timeout: Duration,
     namespace: &str,
     name: Option<&str>,
 ) -> Option<Error> {

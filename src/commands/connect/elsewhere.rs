@@ -68,7 +68,8 @@ pub(crate) async fn clusters(
 /// The error for a cluster that is not in `namespace`. `missing` says what was searched for.
 pub(super) async fn not_found(
     client: &k8s::Client,
-    (clock, first_reads): (&impl Clock, FirstReads),
+    clock: &impl Clock,
+    first_reads: FirstReads,
     namespace: &str,
     missing: String,
 ) -> Error {

@@ -62,8 +62,7 @@ pub(crate) async fn open_session(
     if request.change.run.yes {
         kubernetes.forgo_questions();
     }
-    let access = (&request.change.access, waivers);
     kubernetes
-        .open_session_with(cluster, access, step_down, token)
+        .open_session_with(cluster, &request.change.access, waivers, step_down, token)
         .await
 }

@@ -135,11 +135,13 @@ impl KubeSession<SystemClock> {
         let name = if let Some(name) = name {
             name.to_owned()
         } else {
-            let reads = (clock, first_reads);
             only_cluster(
                 &client,
-                (&namespace, kind, target.api_group),
-                reads,
+                &namespace,
+                kind,
+                target.api_group,
+                clock,
+                first_reads,
                 &server,
             )
             .await?
@@ -229,10 +231,11 @@ impl KubeSession<SystemClock> {
     pub(super) async fn open_session(
         self,
         cluster: Cluster,
-        access: (&AccessArgs, Use<'_>),
+        access: &AccessArgs,
+        used: Use<'_>,
         step_down: StepDownVia,
     ) -> Result<Session<Tls, SystemClock>, Error> {
-        self.open_session_with(cluster, access, step_down, None)
+        self.open_session_with(cluster, access, used, step_down, None)
             .await
     }
 
@@ -240,7 +243,8 @@ impl KubeSession<SystemClock> {
     pub(super) async fn open_session_with(
         self,
         mut cluster: Cluster,
-        (access, used): (&AccessArgs, Use<'_>),
+        access: &AccessArgs,
+        used: Use<'_>,
         step_down: StepDownVia,
         token: Option<GivenToken>,
     ) -> Result<Session<Tls, SystemClock>, Error> {
@@ -284,8 +288,7 @@ impl KubeSession<SystemClock> {
         let servers = OwnServers { streams, identity };
         let transport =
             TlsTransport::new(servers, self.clock, names, security)?.with_plain_pods(mixed_tls);
-        let credential =
-            Box::pin(credential::choose((access, used), token, &self, &cluster)).await?;
+        let credential = Box::pin(credential::choose(access, used, token, &self, &cluster)).await?;
         let scope = credential.scope.as_ref();
         // `token_conditions` tells the user at startup which servers may receive the `bao` CLI's
         // token. Omit it if that token is only a fallback for the login.

@@ -17,8 +17,11 @@ const REMAINS_TIMEOUT: Duration = Duration::from_secs(10);
 /// chart StatefulSet.
 pub(super) async fn only_cluster(
     client: &k8s::Client,
-    (namespace, kind, group): (&str, Option<ClusterKind>, Option<ApiGroup>),
-    (clock, first_reads): (SystemClock, FirstReads),
+    namespace: &str,
+    kind: Option<ClusterKind>,
+    group: Option<ApiGroup>,
+    clock: SystemClock,
+    first_reads: FirstReads,
     server: &ApiServer,
 ) -> Result<String, Error> {
     const CHART: &str = "Helm chart cluster";
@@ -52,7 +55,7 @@ pub(super) async fn only_cluster(
         if are_listed
             && sets.chart.is_empty()
             && let Some(error) =
-                deleted::remains(client, (&clock, REMAINS_TIMEOUT), namespace, None).await
+                deleted::remains(client, &clock, REMAINS_TIMEOUT, namespace, None).await
         {
             return Err(error);
         }
@@ -65,7 +68,7 @@ pub(super) async fn only_cluster(
     match found {
         Ok(_) | Err(PortError::NotFound(_)) => {
             let missing = format!("namespace {namespace} has no {missing}");
-            Err(elsewhere::not_found(client, (&clock, first_reads), namespace, missing).await)
+            Err(elsewhere::not_found(client, &clock, first_reads, namespace, missing).await)
         }
         Err(error) => Err(server.unread(error)),
     }

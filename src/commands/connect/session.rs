@@ -237,8 +237,14 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
 
     async fn remains(&self) -> Option<Error> {
         let cluster = self.kube.reference();
-        let limit = (&self.clock, self.request_timeout);
-        deleted::remains(&self.own, limit, &cluster.namespace, Some(&cluster.name)).await
+        deleted::remains(
+            &self.own,
+            &self.clock,
+            self.request_timeout,
+            &cluster.namespace,
+            Some(&cluster.name),
+        )
+        .await
     }
 
     /// Builds the error for a cluster that was not found, with hints on the likely cause.
@@ -263,9 +269,15 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             return Error::new(ExitCode::Unreachable, message)
                 .hint("A Helm chart cluster is named after its StatefulSet, not its release");
         }
-        let reads = (&self.clock, self.first_reads);
         let missing = format!("namespace {namespace} has no cluster {}", reference.name);
-        let error = Box::pin(elsewhere::not_found(&self.own, reads, namespace, missing)).await;
+        let error = Box::pin(elsewhere::not_found(
+            &self.own,
+            &self.clock,
+            self.first_reads,
+            namespace,
+            missing,
+        ))
+        .await;
         let runner = self.kube.runner();
         let runner = within_or(&self.clock, self.request_timeout, runner, |_| {
             Runner::default()

@@ -469,10 +469,7 @@ impl Member {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        cli::Cli,
-        commands::output::screen,
-    };
+    use crate::{cli::Cli, commands::output::screen};
 
     #[test]
     fn a_fleet_entry_gives_the_same_request_or_error_as_the_equivalent_flags() {

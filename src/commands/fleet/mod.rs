@@ -235,7 +235,8 @@ impl FleetRun {
                 let all =
                     all.filter_map(|(it, found)| Some((it.state, found.as_ref()?.server.as_str())));
                 self.confirm(
-                    (&report, question(all, &self.fleet.to)),
+                    &report,
+                    question(all, &self.fleet.to),
                     &credentials,
                     extent,
                     stop,
@@ -259,7 +260,8 @@ impl FleetRun {
 
     async fn confirm(
         &self,
-        (plan, question): (&FleetReport, String),
+        plan: &FleetReport,
+        question: String,
         credentials: &[CredentialUse],
         extent: Extent,
         stop: &Stop,

@@ -115,7 +115,7 @@ impl<E: Environment> Guide<'_, E> {
             let chart = seen.session.kubernetes.kube.installed_chart().await;
             self.request_values(&seen, chart.as_ref(), &action, &store.stanza())
                 .await;
-            self.wait(&mut seen, (APPLIED, "the storage stanza"), has_store)
+            self.wait(&mut seen, APPLIED, "the storage stanza", has_store)
                 .await?;
         }
         self.release_template().await?;
@@ -138,7 +138,8 @@ impl<E: Environment> Guide<'_, E> {
             let is_released = async |seen: &Seen<E>| (!is_withheld(seen)).then_some(()).ok_or(None);
             self.wait(
                 &mut seen,
-                ("the server can get the new template", "the update strategy"),
+                "the server can get the new template",
+                "the update strategy",
                 is_released,
             )
             .await?;

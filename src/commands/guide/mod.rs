@@ -32,10 +32,7 @@ use self::{
     user::User,
 };
 use super::{
-    output::suggestions::Suggestions,
-    preflight::strategy_of,
-    process::signals,
-    request::Request,
+    output::suggestions::Suggestions, preflight::strategy_of, process::signals, request::Request,
 };
 use crate::{
     bao::TokenSource,

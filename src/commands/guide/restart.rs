@@ -90,7 +90,8 @@ impl<E: Environment> Guide<'_, E> {
         };
         self.wait(
             &mut seen,
-            ("the new server is unsealed", "the running pod"),
+            "the new server is unsealed",
+            "the running pod",
             serves,
         )
         .await

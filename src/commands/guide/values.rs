@@ -140,7 +140,7 @@ impl<E: Environment> Guide<'_, E> {
                 format!("The template now has {image}, which is not {to}.")
             }))
         };
-        self.wait(&mut seen, (APPLIED, "the pod template's image"), is_applied)
+        self.wait(&mut seen, APPLIED, "the pod template's image", is_applied)
             .await
     }
 

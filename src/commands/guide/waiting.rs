@@ -58,7 +58,8 @@ impl<E: Environment> Guide<'_, E> {
     pub(super) async fn wait(
         &self,
         seen: &mut Seen<E>,
-        (condition, setting): (&str, &str),
+        condition: &str,
+        setting: &str,
         mut is_met: impl AsyncFnMut(&Seen<E>) -> Result<(), Option<String>>,
     ) -> Result<(), Error> {
         let mut busy = None;

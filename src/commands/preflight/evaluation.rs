@@ -1,9 +1,6 @@
 //! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
-use std::{
-    path::Path,
-    time::Duration,
-};
+use std::{path::Path, time::Duration};
 
 use super::{
     proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot, settings,
@@ -17,12 +14,10 @@ use crate::{
         trial::{Planned, is_denied},
     },
     decide::{
-        facts::{
-            data_version, downtime,
-        },
+        facts::{data_version, downtime},
         preflight::{
-            self, ExistingFile, Intent, Report, Restart, TrialUse,
-            read_only::is_read_only, record, trial,
+            self, ExistingFile, Intent, Report, Restart, TrialUse, read_only::is_read_only, record,
+            trial,
         },
         run_choice::work::Run,
         safety::{irreversible, replacement},

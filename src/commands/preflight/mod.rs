@@ -125,9 +125,9 @@ pub(super) async fn run(
     } else {
         Use::Upgrade
     };
-    let access = (&arguments.access, used(&arguments.waivers));
+    let used = used(&arguments.waivers);
     let session = kubernetes
-        .open_session(cluster, access, StepDownVia::Direct)
+        .open_session(cluster, &arguments.access, used, StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
     // A trial needs the login for the cluster's mounts.
@@ -219,7 +219,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     };
     let reading = Box::pin(Reading::take(session, first, aim, proposed)).await?;
     let cluster = &reading.first.cluster;
-    let document = |findings, from, to| build_report(arguments, cluster, findings, (from, to));
+    let document = |findings, from, to| build_report(arguments, cluster, findings, from, to);
     let waivers = trial::waivers(&arguments.waivers, arguments.trial);
     let mut run = match Box::pin(run_to_check(session, &reading, aim, context.is_guided)).await? {
         Ok(run) => run,
@@ -298,7 +298,8 @@ fn build_report(
     arguments: &PreflightArgs,
     cluster: &Cluster,
     mut findings: Vec<Finding>,
-    (from, to): (Option<Version>, Option<Version>),
+    from: Option<Version>,
+    to: Option<Version>,
 ) -> Document {
     findings.retain(|finding| check_ids::is_selected(finding.id, &arguments.only));
     let refused = refusal(&findings);
@@ -397,7 +398,8 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     if migrates_seal {
         preflight::seal_migration::add_steps(
             &mut findings,
-            (run, survey),
+            run,
+            survey,
             context.manifests.is_some(),
         );
     }

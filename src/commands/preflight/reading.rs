@@ -1,6 +1,5 @@
 //! Reads the facts from which `decide` chooses a command's next work.
 
-
 use jiff::Timestamp;
 
 use super::{
@@ -30,10 +29,7 @@ use crate::{
     },
     error::Error,
     model::{
-        config::{
-            pending_change::Pending,
-            server_config::Server,
-        },
+        config::{pending_change::Pending, server_config::Server},
         evidence::{Evidence, VolumeVersion},
         fact::Fact,
     },

@@ -25,10 +25,10 @@ use super::{
 use crate::{
     cli::{fleet::RehearseFleetArgs, rehearse::Speed, target::TargetArgs},
     commands::fleet::{
-            Extent, FleetRun,
-            clusters::{Checked, Clusters, EventSink, Found, failure},
-            member::{Member, Scope, Selected, Selection, Shared},
-        },
+        Extent, FleetRun,
+        clusters::{Checked, Clusters, EventSink, Found, failure},
+        member::{Member, Scope, Selected, Selection, Shared},
+    },
     decide::fleet::{Healthy, Unhealthy},
     engine::Stop,
     error::Error,

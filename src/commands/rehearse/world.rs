@@ -34,7 +34,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     };
     let cluster = kubernetes.cluster().await?;
     let session = kubernetes
-        .open_session(cluster, (&status.access, Use::Read), StepDownVia::Direct)
+        .open_session(cluster, &status.access, Use::Read, StepDownVia::Direct)
         .await?;
     if let Some(error) = &session.no_trust {
         return Err(error.repeated());

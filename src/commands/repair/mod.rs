@@ -115,9 +115,9 @@ pub(super) async fn run(
     if arguments.yes {
         kubernetes.forgo_questions();
     }
-    let access = (&arguments.access, Use::Repair);
+    let used = Use::Repair;
     let session = kubernetes
-        .open_session(cluster, access, StepDownVia::Direct)
+        .open_session(cluster, &arguments.access, used, StepDownVia::Direct)
         .await?;
     if let Some(error) = session.no_trust.as_ref()
         && input.goal != Some(Goal::Cancel)

@@ -46,7 +46,8 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
     status: &mut UpgradeStatus,
     assessment: &mut Assessment,
     session: &Session<T, C>,
-    (observed, evidence): (&Observation, &Evidence),
+    observed: &Observation,
+    evidence: &Evidence,
 ) {
     let steps = assessment.problems.iter().flat_map(|it| &it.next_steps);
     let commands = steps
@@ -221,7 +222,11 @@ impl Admission<'_> {
         }
         let cli = Cli::without_environment(&words).ok()?;
         let request = Request::of(&cli, machine(Format::Json), VersionData::built_in()).ok()?;
-        let goal = (&request.goal, request.driver_change);
-        obstacle(goal, self.facts, self.newer_leader.as_ref())
+        obstacle(
+            &request.goal,
+            request.driver_change,
+            self.facts,
+            self.newer_leader.as_ref(),
+        )
     }
 }

@@ -107,7 +107,7 @@ pub(super) async fn run(
         },
     };
     let session = kubernetes
-        .open_session(cluster, (&arguments.access, Use::Read), StepDownVia::Direct)
+        .open_session(cluster, &arguments.access, Use::Read, StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
     let suggestions = Suggestions::of(&cli.typed).within(&session);
@@ -123,7 +123,8 @@ pub(super) async fn run(
             observe,
             refusal,
             &session.kubernetes.clock,
-            (screen, arguments),
+            screen,
+            arguments,
             &suggestions,
             &stop,
         );
@@ -288,7 +289,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             &mut status,
             &session.kubernetes,
             cluster,
-            (&assessment, &observed),
+            &assessment,
+            &observed,
             live,
         ))
         .await;
@@ -309,12 +311,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     status.next_steps.extend(leftovers);
     report_login(&mut status, session, &observed);
     status.unknown.extend(evidence.namespaces.unchecked());
-    let admitted = admission::apply(
-        &mut status,
-        &mut assessment,
-        session,
-        (&observed, &evidence),
-    );
+    let admitted = admission::apply(&mut status, &mut assessment, session, &observed, &evidence);
     Box::pin(admitted).await;
     assessment.withhold_restarts();
     status.advise(assessment.permitted(&status.next_steps));
@@ -421,7 +418,8 @@ async fn report_repair<C: Clock + Clone + 'static>(
     status: &mut UpgradeStatus,
     kubernetes: &KubeSession<C>,
     cluster: &Cluster,
-    (assessment, observed): (&Assessment, &Observation),
+    assessment: &Assessment,
+    observed: &Observation,
     is_running: bool,
 ) {
     let recorded = within(

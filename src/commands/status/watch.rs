@@ -33,7 +33,8 @@ pub(super) async fn run<F, G>(
     observe: impl Fn() -> F,
     refusal: impl Fn() -> G,
     clock: &impl Clock,
-    (screen, arguments): (Screen, &StatusArgs),
+    screen: Screen,
+    arguments: &StatusArgs,
     suggestions: &Suggestions,
     stop: &Stop,
 ) -> Result<ExitCode, Error>

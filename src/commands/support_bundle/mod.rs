@@ -71,9 +71,9 @@ pub(super) async fn run(
             None => (kubernetes.kube.go_by_name()?, Some(error)),
         },
     };
-    let access = (&arguments.access, Use::Read);
+    let used = Use::Read;
     let session = kubernetes
-        .open_session(cluster, access, StepDownVia::Direct)
+        .open_session(cluster, &arguments.access, used, StepDownVia::Direct)
         .await?;
     session.announce_credentials(screen);
     let work = Box::pin(async {

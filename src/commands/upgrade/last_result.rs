@@ -112,7 +112,8 @@ fn print_error(request: &Request, error: &Error) -> Ended {
     };
     let suggestions = Suggestions::of(&request.typed);
     let code = fail(
-        (&suggestions, kind),
+        &suggestions,
+        kind,
         request.screen,
         error,
         Some(&request.change.reports),
@@ -130,9 +131,9 @@ impl Failure {
         let reason = document.map_or_else(|| ended.code.meaning().to_owned(), reason);
         let advice = document.map_or_else(Vec::new, advice);
         let mut notes = Vec::new();
-if request.typed.is_portable() {
-let texts = ended.missing_flags.iter().chain([&reason]);
-let texts = texts.chain(advice.iter().map(|it| &it.description));
+        if request.typed.is_portable() {
+            let texts = ended.missing_flags.iter().chain([&reason]);
+            let texts = texts.chain(advice.iter().map(|it| &it.description));
             notes.extend(chart_values::for_flags(&texts.map(String::as_str)));
         }
         let last = last_step(request, document);

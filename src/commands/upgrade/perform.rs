@@ -157,7 +157,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         };
 
         if outcome.begun {
-            report_replaced(&outcome.run.cures, (&first.observed, &outcome.last), show);
+            report_replaced(&outcome.run.cures, &first.observed, &outcome.last, show);
         }
         let mut sealed = None;
         if outcome.end == End::Finished && session.nodes.may_list_namespaces() {
@@ -294,11 +294,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 }
 
 /// Notes the pods that were replaced between the two observations, and says which of them were `cures`.
-fn report_replaced(
-    cures: &[PodName],
-    (before, after): (&Observation, &Observation),
-    show: &mut Show,
-) {
+fn report_replaced(cures: &[PodName], before: &Observation, after: &Observation, show: &mut Show) {
     let Some((old, _)) = before.voters.known().zip(after.voters.known()) else {
         return;
     };

@@ -18,9 +18,7 @@ use crate::{
         assessment::{Context, assess},
         facts::{pending::changed_key, storage_type},
         preflight::{TrialUse, idle::changed_again, missing_flags, without_change},
-        run_choice::{
-            Goal, later_commit, next::restart_to_check, unattended,
-        },
+        run_choice::{Goal, later_commit, next::restart_to_check, unattended},
         trial,
     },
     engine::examine::Occasion,

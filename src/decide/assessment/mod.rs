@@ -80,7 +80,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     {
         health.unseen = None;
     }
-    let (servers, mut problems) = each_server(context, observed, foreign, &health);
+    let (servers, mut problems) = assess_servers(context, observed, foreign, &health);
     if let Some(recovered) = logged
         .as_ref()
         .and_then(|it| after_recovery(&servers, own, it, evidence))
@@ -165,7 +165,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
 
 /// The state of each server, and the problems that keep servers from working. `observed` also has the
 /// responses of the `foreign` servers.
-fn each_server(
+fn assess_servers(
     context: Context<'_>,
     observed: &Observation,
     foreign: &[PodName],

@@ -65,7 +65,8 @@ fn earlier_versions(
 /// reversible step. If no later check reads the volume, the guess `is_final`, and a step forward needs consent.
 pub(crate) fn guess(
     pods: &[PodName],
-    (to, is_final): (&Version, bool),
+    to: &Version,
+    is_final: bool,
     observed: &Observation,
     evidence: &Evidence,
 ) -> Option<Version> {

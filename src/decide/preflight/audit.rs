@@ -75,9 +75,13 @@ pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
         .iter()
         .find(|it| it.pod == leader)?;
     let running = server.running.as_ref()?;
-let gap = if server.changed_since_start.is_empty() { None } else { running.gap.as_ref() };
-let declared = gap.is_none().then_some(&running.audit);
-let table = preflight.survey.audit_table.as_ref();
+    let gap = if server.changed_since_start.is_empty() {
+        None
+    } else {
+        running.gap.as_ref()
+    };
+    let declared = gap.is_none().then_some(&running.audit);
+    let table = preflight.survey.audit_table.as_ref();
     let mut comparison = Comparison::default();
     for device in &server.next.audit {
         let path = &device.path;

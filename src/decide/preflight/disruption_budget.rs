@@ -5,12 +5,7 @@ use crate::{
     decide::facts::downtime,
     model::{
         advice::{command::Command, next_step::NextStep},
-        check::{
-            CheckId,
-            finding::Finding,
-            missing_flag::MissingFlag,
-            remark::Remark,
-        },
+        check::{CheckId, finding::Finding, missing_flag::MissingFlag, remark::Remark},
         fact::Fact,
         kube::budget::DisruptionBudget,
         run::intent::Order,

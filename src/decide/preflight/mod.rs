@@ -58,7 +58,6 @@ pub(crate) use self::{
     without_raft::{restart_offer, withdrawn_offer},
 };
 
-
 use self::{evaluate::evaluate, problems::Problems};
 use super::{
     assessment::{Context, assess},

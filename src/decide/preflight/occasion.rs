@@ -9,10 +9,10 @@ use super::{
 use crate::{
     decide::safety::irreversible,
     model::check::{
-            CheckId, Excuse, When,
-            finding::{Finding, Verdict},
-            missing_flag::MissingFlag,
-        },
+        CheckId, Excuse, When,
+        finding::{Finding, Verdict},
+        missing_flag::MissingFlag,
+    },
 };
 
 /// What the checks are about.

@@ -16,10 +16,7 @@ use crate::{
     model::{
         check::{CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
         config::server_config::{Gap, Plugin, SHAMIR, Server},
-        server::{
-            backends::NamespaceSeal,
-            node::NodeView,
-        },
+        server::{backends::NamespaceSeal, node::NodeView},
         version_data::Feature,
     },
 };

@@ -16,7 +16,8 @@ use crate::{
 /// Adds the steps to the refusal of `config.seal`. `is_proposal` says whether the values are yet to be applied.
 pub(crate) fn add_steps(
     findings: &mut [Finding],
-    (run, survey): (&RunRecord, &Survey),
+    run: &RunRecord,
+    survey: &Survey,
     is_proposal: bool,
 ) {
     let Some(at) = findings
@@ -25,14 +26,14 @@ pub(crate) fn add_steps(
     else {
         return;
     };
-    let steps = match obstacle(findings, (run, survey)) {
+    let steps = match obstacle(findings, run, survey) {
         Some(first) => Some(vec![NextStep::note(format!("To migrate, first {first}"))]),
         None => steps(survey, is_proposal),
     };
     findings[at] = findings[at].clone().steps(steps.unwrap_or_default());
 }
 
-fn obstacle(findings: &[Finding], (run, survey): (&RunRecord, &Survey)) -> Option<String> {
+fn obstacle(findings: &[Finding], run: &RunRecord, survey: &Survey) -> Option<String> {
     let is_tried = findings
         .iter()
         .any(|it| it.id == CheckId::TrialServer && it.verdict == Verdict::Pass);

@@ -1,8 +1,6 @@
 //! Checks of the current and target versions.
 
-use super::{
-    Preflight, config::evaluate_pending, is_before_point_of_no_return, seal, with_image,
-};
+use super::{Preflight, config::evaluate_pending, is_before_point_of_no_return, seal, with_image};
 use crate::{
     decide::{
         diagnosis::{another_target, restore_path},
@@ -19,12 +17,8 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         check::{
-            CheckId,
-            finding::Finding,
-            missing_flag::MissingFlag,
-            one_way_limit::OneWayLimit,
-            remark::Remark,
-            waiver::Waiver,
+            CheckId, finding::Finding, missing_flag::MissingFlag, one_way_limit::OneWayLimit,
+            remark::Remark, waiver::Waiver,
         },
         fact::Fact,
         run::{record::RunRecord, run_kind::TargetSource},

@@ -48,7 +48,8 @@ pub(crate) fn required_flags(
 
 /// Applies the rules that choose a run to a command that has not been run.
 pub(crate) fn obstacle(
-    (goal, driver_change): (&Goal, DriverChange),
+    goal: &Goal,
+    driver_change: DriverChange,
     facts: Facts<'_>,
     newer_leader: Option<&NewerLeader>,
 ) -> Option<Obstacle> {

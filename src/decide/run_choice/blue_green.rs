@@ -102,7 +102,7 @@ fn continue_run(
         });
         RunChoice::resumed(changed)
     };
-    if !back && let Some(refusal) = refuse_stop_after_promotion(goal, (beginning, colours)) {
+    if !back && let Some(refusal) = refuse_stop_after_promotion(goal, beginning, colours) {
         return Err(refusal);
     }
     match goal {
@@ -190,7 +190,8 @@ fn is_removing_blue(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
 /// Refuses a request to stop before promotion if promotion has already started.
 fn refuse_stop_after_promotion(
     goal: &ColourGoal,
-    (beginning, colours): (&Beginning<'_>, &BlueGreenRun),
+    beginning: &Beginning<'_>,
+    colours: &BlueGreenRun,
 ) -> Option<Refusal> {
     let until = match goal {
         ColourGoal::Promote { until } => Some(*until),

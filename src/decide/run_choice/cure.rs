@@ -46,7 +46,7 @@ pub(super) fn choose(aim: Aim<'_>, facts: Facts<'_>) -> Result<Option<Run>, Refu
         observed,
         ..facts.beginning
     };
-    let mut record = new_record(aim, (asked, earlier), &pods, facts.evidence, &beginning)?;
+    let mut record = new_record(aim, asked, earlier, &pods, facts.evidence, &beginning)?;
     refuse_newer_candidate(&record, &pods, &beginning)?;
     if let Some(earlier) = earlier {
         record.id.clone_from(&earlier.id);
@@ -89,14 +89,15 @@ fn awaiting_gates(run: &RunRecord, facts: Facts<'_>) -> Option<Run> {
 /// The run starts from the version of the data, which the broken pods may never have reached.
 fn new_record(
     aim: Aim<'_>,
-    (asked, earlier): (Option<&Version>, Option<&RunRecord>),
+    asked: Option<&Version>,
+    earlier: Option<&RunRecord>,
     pods: &[PodName],
     evidence: &Evidence,
     beginning: &Beginning<'_>,
 ) -> Result<RunRecord, Refusal> {
     let set = template::observed_statefulset(beginning)?;
     let observed = beginning.observed;
-    let to = template::template_version((asked, earlier), set, beginning)?;
+    let to = template::template_version(asked, earlier, set, beginning)?;
     // The upgrade reads the volume next, and then chooses again.
     let is_open =
         aim.purpose == Purpose::Perform && evidence.volume_version == VolumeVersion::NotRead;
@@ -112,14 +113,14 @@ fn new_record(
     });
     let from = led
         .clone()
-        .or_else(|| data_version::guess(pods, (&to, is_final), observed, evidence))
+        .or_else(|| data_version::guess(pods, &to, is_final, observed, evidence))
         .or_else(|| is_open.then(|| to.clone()))
         .ok_or_else(|| unknown_version(&pods[0], beginning))?;
     let from_image = images(set, evidence)
         .find(|it| image_version::by_tag(it, observed).as_ref() == Some(&from))
         .map(str::to_owned);
     let target = template::pin_target(to, set.image.clone().unwrap_or_default(), set, beginning);
-    let mut run = template::new_record((from, from_image), target, beginning);
+    let mut run = template::new_record(from, from_image, target, beginning);
     let current = set
         .pods
         .iter()

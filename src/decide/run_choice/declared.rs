@@ -146,7 +146,8 @@ pub(super) fn pending_image(
 pub(super) fn previous_image(
     observed: &Observation,
     from: &Version,
-    (to, target): (&Version, &str),
+    to: &Version,
+    target: &str,
 ) -> Option<String> {
     let runs_from = |pod: &&Pod| match observed.node(&pod.pod.name).and_then(NodeView::version) {
         Some(reported) => reported == from,

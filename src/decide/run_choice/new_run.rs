@@ -145,7 +145,7 @@ impl Beginning<'_> {
         let from_image = match (&declared, declared::stage(cluster, observed)) {
             (Some(declared), Some(_)) => {
                 let target = cluster.spec.image.as_deref().unwrap_or(&image);
-                declared::previous_image(observed, &from, (declared, target))
+                declared::previous_image(observed, &from, declared, target)
             }
             _ => cluster.spec.image.clone().or_else(|| old_image(observed)),
         };

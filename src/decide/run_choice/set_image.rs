@@ -70,8 +70,11 @@ pub(super) fn choose_run(
         (template::retarget(run, target, beginning)?, true)
     } else {
         let left = template::starting_version(voters.pods.iter(), version, beginning)?;
-        let left = left.unwrap_or_else(|| (version.clone(), voters.image.clone()));
-        (template::new_record(left, target, beginning), false)
+        let (from, from_image) = left.unwrap_or_else(|| (version.clone(), voters.image.clone()));
+        (
+            template::new_record(from, from_image, target, beginning),
+            false,
+        )
     };
     run.template_image = Some(TemplateImage::Pending);
     Ok(RunChoice::Run {

@@ -53,7 +53,7 @@ pub(super) fn choose_run(
     }
     let image = voters.image.clone().unwrap_or_default();
     let target = pin_target(
-        template_version((asked, stored), voters, beginning)?,
+        template_version(asked, stored, voters, beginning)?,
         image,
         voters,
         beginning,
@@ -73,7 +73,7 @@ pub(super) fn choose_run(
         // recover, so "nothing to do" would be misleading.
         None => (target.version.clone(), voters.image.clone()),
     };
-    let run = new_record((from, from_image), target, beginning);
+    let run = new_record(from, from_image, target, beginning);
     Ok(RunChoice::new_run(run))
 }
 
@@ -120,7 +120,8 @@ pub(super) fn pin_target(
 
 /// The record of a new run.
 pub(super) fn new_record(
-    (from, from_image): (Version, Option<String>),
+    from: Version,
+    from_image: Option<String>,
     target: PinnedTarget,
     beginning: &Beginning<'_>,
 ) -> RunRecord {
@@ -144,7 +145,8 @@ fn has_yet_to_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
 
 /// The OpenBao version of the template's image.
 pub(super) fn template_version(
-    (asked, stored): (Option<&Version>, Option<&RunRecord>),
+    asked: Option<&Version>,
+    stored: Option<&RunRecord>,
     voters: &Workload,
     beginning: &Beginning<'_>,
 ) -> Result<Version, Refusal> {

@@ -226,7 +226,11 @@ pub(crate) fn is_new(pod: &Pod, workload: &Workload, record: &RunRecord) -> bool
 /// Returns a blocker if the pod's server reports a version other than the target. For a pod on the
 /// target revision, that means that the image does not contain the expected version.
 #[must_use]
-pub(crate) fn version_trouble(pod: &Pod, record: &RunRecord, observed: &Observation) -> Option<Blocker> {
+pub(crate) fn version_trouble(
+    pod: &Pod,
+    record: &RunRecord,
+    observed: &Observation,
+) -> Option<Blocker> {
     let version = observed.node(&pod.pod.name)?.version()?;
     (*version != record.target.version).then(|| Blocker::WrongVersion {
         pod: pod.pod.name.clone(),

@@ -121,7 +121,7 @@ pub(crate) fn worst(all: &[Replacement], situation: Situation) -> Option<(&PodNa
             root,
             admission(it, situation),
             quota,
-            scheduling(it, situation),
+            check_scheduling(it, situation),
             probe(it),
         ]
         .into_iter()
@@ -148,7 +148,7 @@ pub(crate) fn doubt(replacement: &Replacement, situation: Situation) -> Option<F
     let is_rejected = matches!(&replacement.scheduling, Scheduling::Rejected { why, .. } if *why != Rejection::Cordoned);
     let refused = admission(replacement, situation);
     if refused.is_none() && is_rejected {
-        return scheduling(replacement, situation);
+        return check_scheduling(replacement, situation);
     }
     refused
 }
@@ -200,7 +200,7 @@ fn probe(replacement: &Replacement) -> Option<Finding> {
     })
 }
 
-fn scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding> {
+fn check_scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding> {
     let pod = &replacement.pod;
     let (node, why, elsewhere) = match &replacement.scheduling {
         Scheduling::Possible => return None,

@@ -95,7 +95,8 @@ impl FirstSeen {
         &mut self,
         pod: &PodName,
         exit: &LastExit,
-        (now, wall): (Duration, Timestamp),
+        now: Duration,
+        wall: Timestamp,
     ) -> Option<Decision> {
         let ran = exit.ended.duration_since(exit.started).unsigned_abs();
         // Some sidecars finish their work and start again.
@@ -192,7 +193,7 @@ mod tests {
         ] {
             assert_eq!(
                 matches!(
-                    seen.objection(&pod, &exit, at(999)),
+                    seen.objection(&pod, &exit, at(999).0, at(999).1),
                     Some(Decision::Halt(_))
                 ),
                 halts,
@@ -212,7 +213,8 @@ mod tests {
         let pod = PodName::of("prod", 0);
         for (now, is_proven) in [(41, false), (45, false), (51, true)] {
             assert_eq!(
-                seen.objection(&pod, &started(Some(40)), at(now)).is_none(),
+                seen.objection(&pod, &started(Some(40)), at(now).0, at(now).1)
+                    .is_none(),
                 is_proven,
                 "{now}"
             );
@@ -223,7 +225,12 @@ mod tests {
     fn a_container_must_outlive_an_earlier_exit() {
         let pod = PodName::of("prod", 2);
         let objection = |exit: LastExit, now| {
-            FirstSeen::new(std::slice::from_ref(&exit), at(35).0).objection(&pod, &exit, at(now))
+            FirstSeen::new(std::slice::from_ref(&exit), at(35).0).objection(
+                &pod,
+                &exit,
+                at(now).0,
+                at(now).1,
+            )
         };
         assert!(matches!(
             objection(exit(true, 137, 30), 70),

@@ -25,9 +25,7 @@ use crate::{
         repair::Repair,
         server::pod_client::PodClients,
     },
-    ports::{
-        BaoNodes, Clock, Inspection, PortError, Probes, Workloads as _, repair::RepairKube, within,
-    },
+    ports::{BaoNodes, Clock, Inspection, PortError, Probes, within},
 };
 
 /// The time limit for one read from Kubernetes.

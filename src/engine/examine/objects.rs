@@ -17,7 +17,7 @@ use crate::{
         observation::Observation,
         repair::Repair,
     },
-    ports::{Clock, Inspection, Workloads as _, repair::RepairKube, within},
+    ports::{Clock, Inspection, Workloads as _, within},
 };
 
 impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {

@@ -17,7 +17,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
-        repair::{Deletion, RepairKube, RepairNodes, Signal, TemporaryRoot},
+        repair::{Deletion, RepairNodes, Signal, TemporaryRoot},
         within,
     },
 };

@@ -9,7 +9,7 @@ use crate::{
     model::repair::{Claim, ClaimState, Event, FileOperation, Repair, Volume},
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
-        repair::{Deletion, HELPER_START, HelperState, HelperTask, RepairKube, RepairNodes},
+        repair::{Deletion, HELPER_START, HelperState, HelperTask, RepairNodes},
     },
 };
 

@@ -18,11 +18,7 @@ use crate::{
         names::PodName,
         repair::{FileOperation, Repair, Usage, Volume},
     },
-    ports::{
-        BaoNodes, Clock, PortError,
-        repair::{RepairKube, RepairNodes},
-        within,
-    },
+    ports::{BaoNodes, Clock, PortError, repair::RepairNodes, within},
 };
 
 /// The size of the request that measures the upload speed. A smaller snapshot is not measured.

@@ -12,10 +12,7 @@ use crate::{
     },
     engine::{Kube, lease::Ownership},
     model::repair::{FileOperation, Goal, Mounts, Repair, Scan, Stage, Step},
-    ports::{
-        BaoNodes, Clock, PortError, Workloads as _,
-        repair::{RepairKube, RepairNodes},
-    },
+    ports::{BaoNodes, Clock, PortError, Workloads as _, repair::RepairNodes},
 };
 
 /// How long to ask a server that has just been unsealed for its mounts.

@@ -39,7 +39,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, Freshness, PortError, of_requests,
-        repair::{RecordWrite, RepairKube, RepairNodes, TRANSFER, TemporaryRoot},
+        repair::{RecordWrite, RepairNodes, TRANSFER, TemporaryRoot},
         within,
     },
 };
@@ -451,8 +451,7 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
                         Ok(Some(changed)) => return Ok(changed),
                         Ok(None) => continue,
                         Err(error) => (
-                            self.after_error(&act, error, (repair, &view), lease)
-                                .await?,
+                            self.after_error(&act, error, repair, &view, lease).await?,
                             Vec::new(),
                         ),
                     }
@@ -486,7 +485,8 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
         &self,
         act: &Act,
         error: PortError,
-        (repair, view): (&Repair, &View),
+        repair: &Repair,
+        view: &View,
         lease: &Ownership,
     ) -> Result<String, Failure> {
         if *act == Act::CreateMarker && matches!(repair.goal, Goal::Quorum { .. }) {

@@ -24,7 +24,7 @@ use crate::{
     },
     ports::{
         BaoNodes, Clock, Inspection, PortError, WriteMode,
-        repair::{Deletion, RepairKube, RepairNodes, Signal},
+        repair::{Deletion, RepairNodes, Signal},
     },
 };
 

@@ -27,11 +27,7 @@ use crate::{
         repair::{Claim, ClaimState, CurrentMounts, Goal, Mounts, Repair, Step},
         server::{node::NodeView, raft::Membership},
     },
-    ports::{
-        BaoNodes, Clock, Inspection, Workloads as _,
-        repair::{RepairKube, RepairNodes},
-        within,
-    },
+    ports::{BaoNodes, Clock, Inspection, Workloads as _, repair::RepairNodes, within},
 };
 
 /// The timeout for a request to a server, which does not respond while it applies a snapshot.

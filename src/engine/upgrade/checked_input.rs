@@ -9,7 +9,7 @@ use crate::{
     decide::{Decision, safety::checked_input, waiting::timeouts},
     engine::{Bao, Kube},
     model::observation::Observation,
-    ports::{Clock, Replacements, within},
+    ports::{Clock, within},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(15);

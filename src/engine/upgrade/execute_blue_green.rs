@@ -59,7 +59,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             }
             Action::CreateStatefulSet { revision, image } => {
                 let set = self
-                    .green(cluster, colours, parts, (revision, image), run)
+                    .green(cluster, colours, parts, revision, image, run)
                     .await?;
                 let stored = kube.make_set(cluster, &set, mode).await?;
                 return Ok(stored.map(|stored| admitted(run, stored)));
@@ -145,7 +145,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         cluster: &Cluster,
         colours: &BlueGreenRun,
         parts: &ColourParts,
-        (revision, image): (&Revision, &str),
+        revision: &Revision,
+        image: &str,
         run: &RunRecord,
     ) -> Result<serde_json::Value, PortError> {
         // If green's ConfigMap does not exist yet, derive its contents.

@@ -17,7 +17,7 @@ use crate::{
         assessment::Assessment, cluster_health::ClusterHealth, evidence::Evidence,
         explanation::Cause, observation::Observation, run::halt::HaltReason,
     },
-    ports::{BaoNodes as _, Clock, Freshness, within_or},
+    ports::{Clock, Freshness, within_or},
 };
 
 /// How long a halted run waits for an unplanned election before it reports the cluster's health.

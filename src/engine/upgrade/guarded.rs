@@ -29,7 +29,7 @@ use crate::{
             intent::{DriverChange, StepDownVia},
         },
     },
-    ports::{BaoNodes as _, Clock, Freshness, PortError, WriteMode},
+    ports::{Clock, Freshness, PortError, WriteMode},
 };
 
 /// The number of consecutive conflicts after which another writer is clearly competing with the

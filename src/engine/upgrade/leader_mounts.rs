@@ -17,7 +17,7 @@ use crate::{
         observation::Observation,
         server::backends::{Backends, MountState},
     },
-    ports::{BaoNodes as _, Clock, PortError, Probes, Workloads},
+    ports::{BaoNodes as _, Clock, PortError, Workloads},
 };
 
 /// The last inspection that this process has completed.

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use crate::{
     engine::stop::StopReason,
-    event::PodTimings,
     model::{
         assessment::Problem,
         cluster_health::ClusterHealth,
@@ -30,10 +29,6 @@ pub(crate) struct Outcome {
     pub(crate) leader_moves: u32,
     /// The duration of the run, in seconds.
     pub(crate) seconds: u64,
-    /// Each upgraded pod, with a breakdown of its upgrade time.
-    pub(crate) pods: Vec<(PodName, PodTimings)>,
-    /// The warnings that the run emitted.
-    pub(crate) warnings: Vec<String>,
 
     /// The exit code, according to the final assessment of the cluster.
     pub(crate) exit_code: ExitCode,

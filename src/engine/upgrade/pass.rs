@@ -37,7 +37,7 @@ use crate::{
             record::RunRecord,
         },
     },
-    ports::{BaoNodes as _, Clock, Freshness, Workloads},
+    ports::{Clock, Freshness, Workloads},
 };
 
 /// How often a waiting run reads from the API server instead of the watch cache, so that a lost
@@ -223,8 +223,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let is_seen = |seen: &Observation| seen.cluster.known().and(seen.voters.known()).is_some();
         let safe = !run_state.history.begun || left.as_ref().is_some_and(is_seen);
         if let Some(left) = left {
-            let seen = (left, is_one_way(&self.run.from, &self.run.target.version));
-            Box::pin(self.leave_status(run_state, ownership, seen)).await;
+            let one_way = is_one_way(&self.run.from, &self.run.target.version);
+            Box::pin(self.leave_status(run_state, ownership, left, one_way)).await;
         }
         ControlFlow::Break(End::Stopped { why, safe })
     }

@@ -61,9 +61,6 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             if run_state.done.insert(pod.clone()) {
                 run_state.deadlines.note_progress();
                 let timings = run_state.stopwatch.done(pod, now);
-                if timings.total_ms() > 0 {
-                    run_state.pods.push((pod.clone(), timings));
-                }
                 self.emit(EventKind::PodDone {
                     pod: pod.clone(),
                     done: run_state.done.len(),

@@ -180,8 +180,6 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             begun: self.resumed || run_state.wrote,
             leader_moves: run_state.history.leader_moves,
             seconds: clock.monotonic().saturating_sub(began).as_secs(),
-            pods: run_state.pods,
-            warnings: run_state.warnings,
             run: self.run.clone(),
             exit_code,
             has_other_input: run_state.has_other_input,

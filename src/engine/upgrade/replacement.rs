@@ -17,7 +17,7 @@ use crate::{
         observation::Observation,
         run::{blocker::Blocker, halt_cause::HaltCause},
     },
-    ports::{Clock, Replacements, within},
+    ports::{Clock, within},
 };
 
 const SUBJECT: &str = "the replacement of the next pod";

@@ -11,7 +11,6 @@ use super::{
 use crate::{
     decide::{observed::history::History, waiting::deadlines::Deadlines},
     engine::{deletion_gate::DeletionGate, late_pods::Late},
-    event::PodTimings,
     model::{
         blue_green::colour_parts::ColourParts, cluster_health::ClusterHealth, fact::Fact,
         names::PodName, run::blocker::Blocker,
@@ -38,7 +37,6 @@ pub(super) struct RunState {
     pub(super) phase_writes: super::shown_phase::PhaseWrites,
     pub(super) stopwatch: Stopwatch,
     pub(super) done: BTreeSet<PodName>,
-    pub(super) pods: Vec<(PodName, PodTimings)>,
     pub(super) warnings: Vec<String>,
     pub(super) told: Vec<Blocker>,
     /// The pod problems already reported during the current wait.

@@ -17,7 +17,7 @@ use crate::{
             halt_cause::HaltCause,
         },
     },
-    ports::{Clock, Probes},
+    ports::Clock,
 };
 
 const SERVICE: &str = "a working seal";

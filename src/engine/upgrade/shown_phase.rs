@@ -66,7 +66,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
-        (mut observed, one_way): (Observation, bool),
+        mut observed: Observation,
+        one_way: bool,
     ) {
         for _ in 0..CORRECTIONS {
             run_state.phase_writes.not_before = Duration::ZERO;

@@ -26,7 +26,7 @@ use crate::{
             halt_cause::HaltCause,
         },
     },
-    ports::{BaoNodes as _, Clock, PortError, Probes, Replacements, within},
+    ports::{Clock, PortError, Probes, Replacements, within},
 };
 
 /// How long a probe must keep failing. A server that has just started can fail a correct one.
@@ -60,12 +60,9 @@ impl Stability {
                 .entry(pod.pod.uid.clone())
                 .or_insert_with(|| FirstSeen::new(exits, world.now));
             if is_needed {
-                let now = (world.now, world.observed.at);
-                found.extend(
-                    exits
-                        .iter()
-                        .filter_map(|it| seen.objection(&pod.pod.name, it, now)),
-                );
+                found.extend(exits.iter().filter_map(|it| {
+                    seen.objection(&pod.pod.name, it, world.now, world.observed.at)
+                }));
             }
         }
         for (set, pod) in pods {

@@ -47,7 +47,7 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
     let Ports { kube, nodes, .. } = ports;
     let mut observed = observed;
     if let (Some(cluster), Some(colours)) = (observed.cluster.known(), &run.blue_green) {
-        let read = blue_green::parts(ports, cluster, (&colours.blue, &colours.green)).await;
+        let read = blue_green::parts(ports, cluster, &colours.blue, &colours.green).await;
         observed.colour_parts = read.map(Some).into();
         observed.hook = blue_green::hook(ports, cluster, true).await.into();
     }

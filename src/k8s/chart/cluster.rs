@@ -53,7 +53,7 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<Cluster, PortError> {
         let workload = self.workloads.of(Rc::clone(&set), pods.clone())?;
         let notes = self.notes(freshness).await?;
-        let mut cluster = cluster_of(&set, chart, &self.reference, (&workload.pods, &notes))?;
+        let mut cluster = cluster_of(&set, chart, &self.reference, &workload.pods, &notes)?;
         self.identify_chart(&cluster, &pods).await?;
         self.correct_scheme(&mut cluster);
         self.chart_hold.replace(super::hold::of(&set));
@@ -100,11 +100,11 @@ pub(crate) async fn listed(
             let notes = lease
                 .and_then(|it| it.metadata.annotations)
                 .unwrap_or_default();
-            cluster_of(set, chart, reference, (&pods, &notes))?
+            cluster_of(set, chart, reference, &pods, &notes)?
         }
         Err(error) => Cluster {
             run: Fact::Unknown(port_error("the Lease", error).into()),
-            ..cluster_of(set, chart, reference, (&pods, &Notes::new()))?
+            ..cluster_of(set, chart, reference, &pods, &Notes::new())?
         },
     };
     if matches!(super::hold::of(set), ChartHold::Set { .. }) {
@@ -125,7 +125,8 @@ fn cluster_of(
     set: &StatefulSet,
     chart: Chart,
     reference: &ClusterRef,
-    (pods, notes): (&[Pod], &Notes),
+    pods: &[Pod],
+    notes: &Notes,
 ) -> Result<Cluster, PortError> {
     let wanted = image(set);
     let version = |image: Option<&String>| image.and_then(|image| tag(image).map(str::to_owned));
@@ -266,7 +267,7 @@ mod tests {
         };
         let set = serde_json::from_value(set).expect("a StatefulSet");
         let chart = chart(&set)?;
-        let cluster = cluster_of(&set, chart, &reference, (&[], &Notes::new()));
+        let cluster = cluster_of(&set, chart, &reference, &[], &Notes::new());
         Some(cluster.expect("readable"))
     }
 

@@ -158,7 +158,8 @@ fn compare<'a>(
 
 /// The changes other than the server's image. `probes` are those of `new` that baoctl can check.
 pub(super) fn of_template(
-    (old, baseline): (&PodTemplateSpec, Baseline),
+    old: &PodTemplateSpec,
+    baseline: Baseline,
     new: &PodTemplateSpec,
     probes: &[Probe],
 ) -> Vec<Change> {
@@ -182,7 +183,7 @@ pub(super) fn of_template(
             .unwrap_or(&path[1..]);
         Change {
             name: name(path),
-            aspect: aspect(path, (old, new), probes),
+            aspect: aspect(path, old, new, probes),
             from: shown(old),
             to: shown(new),
         }
@@ -203,7 +204,7 @@ fn name(mut path: &[&str]) -> String {
 }
 
 /// `path` starts at the pod's spec, its metadata or the server's container.
-fn aspect(path: &[&str], (old, new): (&Value, &Value), probes: &[Probe]) -> Aspect {
+fn aspect(path: &[&str], old: &Value, new: &Value, probes: &[Probe]) -> Aspect {
     let is_removed = new.is_null();
     let limit = |it: &Value| it.as_str().and_then(thousandths).unwrap_or(i64::MAX);
     let selects_service = |name: &str| {

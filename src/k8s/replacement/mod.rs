@@ -46,9 +46,7 @@ use crate::{
         kube::{probe::Probe, replacement::Replacement, workload::Workload},
         names::{PodName, Pool},
     },
-    ports::{
-        Clock, Freshness, Inspection, PortError, Replacements, SendBy,
-    },
+    ports::{Clock, Freshness, Inspection, PortError, Replacements, SendBy},
 };
 
 /// Where the replacements of a StatefulSet's pods come from.
@@ -224,16 +222,17 @@ impl<C: Clock + 'static> Kube<C> {
                 futures::try_join!(Box::pin(self.dry_run(&compared)), self.node_of(running))?;
             let before = compared.pod_of(&compared.before)?;
             let after = compared.pod_of(&compared.after)?;
-            let pair = scheduling::Pair::new(running, &before, (&after, dry_run.admitted), &pods)?;
+            let pair = scheduling::Pair::new(running, &before, &after, dry_run.admitted, &pods)?;
             Ok(Replacement {
                 pod: PodName(running.name_any()),
                 exceeded_quota: quota::exceeded(
                     running,
-                    (&before, &after),
+                    &before,
+                    &after,
                     dry_run.quota_error.as_deref(),
                     &quotas,
                 )?,
-                scheduling: Box::pin(self.scheduling(&pair, node)).await?,
+                scheduling: Box::pin(self.try_scheduling(&pair, node)).await?,
                 // If the running template has that pair too, admission corrects it.
                 forbidden_root: if forbidden_root(&before).is_none() {
                     forbidden_root(&after)
@@ -275,7 +274,7 @@ impl<C: Clock + 'static> Kube<C> {
         let name = PodName(running.name_any());
         let server = server_config::find(rollout.servers, &name);
         let probes = self.probes_of(server, spec);
-        let mut changes = changes::of_template((&old, baseline), &template(&after), &probes);
+        let mut changes = changes::of_template(&old, baseline, &template(&after), &probes);
         changes.extend(server.into_iter().flat_map(changes::of_config));
         before.spec.get_or_insert_default().template = old;
         Ok(Box::new(Comparison {

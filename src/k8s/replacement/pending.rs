@@ -280,7 +280,7 @@ fn of_template(
     }
     let mut names = Vec::from_iter((image(&old) != image(&new)).then(|| "image".to_owned()));
     names.extend(
-        changes::of_template((&old, baseline), &new, &[])
+        changes::of_template(&old, baseline, &new, &[])
             .into_iter()
             .map(|it| it.name),
     );

@@ -29,7 +29,8 @@ impl<C: Clock + 'static> Kube<C> {
 /// The `error` of a dry run accounts for scopes and for what admission adds, but names only one quota.
 pub(super) fn exceeded(
     running: &Pod,
-    (before, after): (&Pod, &Pod),
+    before: &Pod,
+    after: &Pod,
     error: Option<&str>,
     quotas: &[Quota],
 ) -> Result<Option<String>, PortError> {

@@ -52,7 +52,8 @@ impl<'a> Pair<'a> {
     pub(super) fn new(
         running: &'a Pod,
         before: &Pod,
-        (after, admitted): (&Pod, Option<Box<Pod>>),
+        after: &Pod,
+        admitted: Option<Box<Pod>>,
         pods: &'a [Rc<Pod>],
     ) -> Result<Self, PortError> {
         let old = requests(before)?;
@@ -196,7 +197,7 @@ impl<C: Clock + 'static> Kube<C> {
         }))
     }
 
-    pub(super) async fn scheduling(
+    pub(super) async fn try_scheduling(
         &self,
         pair: &Pair<'_>,
         present: Present,

@@ -48,7 +48,8 @@ fn node(spec: &Value) -> Node {
 
 fn server_changes(old: Value, new: Value, baseline: Baseline) -> Vec<Change> {
     changes::of_template(
-        (&with_server(json!({}), old), baseline),
+        &with_server(json!({}), old),
+        baseline,
         &with_server(json!({}), new),
         &[],
     )
@@ -124,7 +125,7 @@ fn a_quota_does_not_count_the_pod_that_is_replaced() {
         );
         let listed = [crate::k8s::workload::quotas::quota(&listed).expect("a quota")];
         for (error, listed) in [(Some(&*error), &[][..]), (None, &listed)] {
-            let found = quota::exceeded(&old, (&old, &requesting(cpu)), error, listed);
+            let found = quota::exceeded(&old, &old, &requesting(cpu), error, listed);
             assert_eq!(
                 found.expect("valid amounts").is_some(),
                 is_exceeded,
@@ -204,7 +205,7 @@ fn a_larger_pod_must_fit_beside_the_other_pods_of_its_node() {
         ("3", Some(Rejection::Full(cpu()))),
         ("100", Some(Rejection::TooSmall(cpu()))),
     ] {
-        let pair = Pair::new(&old, &old, (&requesting(request), None), &[]).expect("valid amounts");
+        let pair = Pair::new(&old, &old, &requesting(request), None, &[]).expect("valid amounts");
         let full = pair
             .is_full(&node, &[old.clone(), other.clone()])
             .expect("valid amounts");
@@ -224,7 +225,7 @@ fn anti_affinity_ignores_the_pod_that_is_replaced() {
     other.metadata.uid = None;
     for (pod, is_rejected) in [(old.clone(), false), (other, true)] {
         let pods = [Rc::new(pod)];
-        let pair = Pair::new(&old, &old, (&new, None), &pods).expect("valid amounts");
+        let pair = Pair::new(&old, &old, &new, None, &pods).expect("valid amounts");
         assert_eq!(pair.rejection(&nodes[0], &nodes).is_some(), is_rejected);
     }
 }

@@ -34,7 +34,8 @@ impl Environment {
     /// returns the data of a ConfigMap or Secret.
     pub(super) fn of<'a>(
         container: &Container,
-        (name, pod): (&str, Option<&Pod>),
+        name: &str,
+        pod: Option<&Pod>,
         mut read: impl FnMut(&Reference<'_>) -> Option<&'a BTreeMap<String, String>>,
     ) -> Self {
         let mut all = Self(BTreeMap::from([("HOSTNAME".to_owned(), name.to_owned())]));

@@ -29,7 +29,7 @@ pub(super) fn merge(file: &Body, config: &mut ServerConfig) {
         if bodies(value).next().is_some() {
             add_block(key, value, labels, config);
         } else {
-            add_setting(("", 0), key, value, config);
+            add_setting("", 0, key, value, config);
         }
     }
     for (_, body) in labelled(file, "listener") {
@@ -53,14 +53,14 @@ fn add_block(name: &str, block: &Value, labels: u8, config: &mut ServerConfig) {
             if labels > 0 && bodies(value).next().is_some() {
                 add_block(&format!("{name} {key}"), value, labels - 1, config);
             } else {
-                add_setting((name, index), key, value, config);
+                add_setting(name, index, key, value, config);
             }
         }
     }
 }
 
 /// The index tells repeated blocks apart, so that moving a setting to another listener is a change.
-fn add_setting((block, index): (&str, usize), key: &str, value: &Value, config: &mut ServerConfig) {
+fn add_setting(block: &str, index: usize, key: &str, value: &Value, config: &mut ServerConfig) {
     let block = config.settings.entry(clean(block)).or_default();
     block
         .entry(clean(key))

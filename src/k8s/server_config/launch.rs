@@ -118,7 +118,7 @@ impl Description {
 impl Launch<'_> {
     pub(super) fn describe(&self, sources: &Sources) -> Description {
         let mut found = Description::default();
-        let env = Environment::of(self.container, (self.name, self.pod), |reference| {
+        let env = Environment::of(self.container, self.name, self.pod, |reference| {
             self.read(&reference.source, reference.optional, sources, &mut found)
         });
         let name = self.config_map;

@@ -395,7 +395,7 @@ mod tests {
         let container = &from_value(container).expect("a container");
         let volume = json!({ "name": "seal", "secret": { "secretName": secret } });
         let volumes = &[from_value(volume).expect("a volume")];
-        let env = &Environment::of(container, ("bao-0", None), |_| None);
+        let env = &Environment::of(container, "bao-0", None, |_| None);
         let mut config = ServerConfig::default();
         let mut values = SealValues::default();
         merge(&parse(text).expect(text), &mut config, &mut values);

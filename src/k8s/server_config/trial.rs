@@ -47,7 +47,7 @@ pub(in crate::k8s) fn chart_inputs(
     volumes: &[Volume],
     proposed: Option<&RenderedObjects>,
 ) -> Vec<ConfigInput> {
-    let env = Environment::of(server, ("", None), |_| None);
+    let env = Environment::of(server, "", None, |_| None);
     let input = |path: String| {
         let has_placeholders = path == CHART_COPY;
         let path = if has_placeholders {

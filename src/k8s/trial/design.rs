@@ -116,7 +116,7 @@ impl<C: Clock + 'static> Kube<C> {
             .ok_or_else(|| PortError::other(format!("cannot read the configuration of {name}")))?;
         let volumes = server_config::volumes_of(set, &name);
         let inputs = self
-            .config_inputs(cluster, &name, (container, &volumes), proposed)
+            .config_inputs(cluster, &name, container, &volumes, proposed)
             .await?;
         let files = needed_files(&server.next, &inputs);
         let selection = Selection::new(template, &volumes, &files).ok_or_else(missing)?;
@@ -156,10 +156,10 @@ impl<C: Clock + 'static> Kube<C> {
         if let Some(running) = running {
             let compared = Box::pin(self.compare(&current, rollout, running)).await?;
             let has_table = api_devices.is_some();
-            add_changes(&mut design, &compared, (image, server), has_table);
+            add_changes(&mut design, &compared, image, server, has_table);
             let old = self.working_probes(&compared, server);
             let has_hook = selection.has_start_hook();
-            probes::select(&mut design, (&old, &compared.probes), has_hook);
+            probes::select(&mut design, &old, &compared.probes, has_hook);
             if design.alters(&Aspect::Memory) && !candidate.has_spare {
                 let untested = Box::pin(memory::untested_limit(self, &name, container)).await;
                 design.untried_changes.extend(untested);
@@ -174,9 +174,16 @@ impl<C: Clock + 'static> Kube<C> {
         } else {
             design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
-        let pods = (running.map(AsRef::as_ref), template);
+        let running = running.map(AsRef::as_ref);
         let labels = selection.labels(placement.cluster, placement.labels);
-        let vantage = Box::pin(network::compare(self, pods, &labels, &mut design)).await;
+        let vantage = Box::pin(network::compare(
+            self,
+            running,
+            template,
+            &labels,
+            &mut design,
+        ))
+        .await;
         Box::pin(vantage.test_destinations(self, server, &mut design)).await;
         Ok(KubeTrial {
             kube: self,
@@ -237,7 +244,7 @@ impl<C: Clock + 'static> Kube<C> {
         let container = statefulsets::server(set)?;
         let volumes = server_config::volumes_of(set, &server.pod);
         let mut inputs = self
-            .config_inputs(cluster, &server.pod, (container, &volumes), None)
+            .config_inputs(cluster, &server.pod, container, &volumes, None)
             .await
             .ok()?;
         let copies = self.config_copies.borrow();
@@ -277,7 +284,8 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         cluster: &Cluster,
         name: &PodName,
-        (container, volumes): (&Container, &[Volume]),
+        container: &Container,
+        volumes: &[Volume],
         proposed: Option<&RenderedObjects>,
     ) -> Result<Vec<ConfigInput>, PortError> {
         let generated = self.layout().config;
@@ -363,7 +371,8 @@ fn tried_devices(candidate: &Candidate<'_>, design: &mut Design) -> Option<BTree
 fn add_changes(
     design: &mut Design,
     compared: &Comparison,
-    (image, server): (&str, &Server),
+    image: &str,
+    server: &Server,
     has_api_devices: bool,
 ) {
     design.changes.clone_from(&compared.changes);

@@ -173,7 +173,8 @@ pub(super) fn omit_sinks_in_sidecars(design: &mut Design, new_devices: &mut BTre
 /// Adds the policies and sidecars that apply to only one of the two pods. `labels` are the trial's.
 pub(super) async fn compare<C: Clock + 'static>(
     kube: &Kube<C>,
-    (running, next): (Option<&Pod>, &PodTemplateSpec),
+    running: Option<&Pod>,
+    next: &PodTemplateSpec,
     labels: &Value,
     design: &mut Design,
 ) -> Vantage {
@@ -221,7 +222,7 @@ pub(super) async fn compare<C: Clock + 'static>(
         .spec
         .as_ref()
         .zip(next.spec.as_ref())
-        .and_then(injected_sidecar);
+        .and_then(|(running, next)| injected_sidecar(running, next));
     if let Some(name) = &mesh {
         design
             .isolation
@@ -248,7 +249,7 @@ pub(super) async fn compare<C: Clock + 'static>(
 }
 
 /// Finds a sidecar that admission has added to a server's pod, such as the proxy of a service mesh.
-fn injected_sidecar((running, template): (&PodSpec, &PodSpec)) -> Option<String> {
+fn injected_sidecar(running: &PodSpec, template: &PodSpec) -> Option<String> {
     let names = |spec: &PodSpec| -> BTreeSet<String> {
         let init = spec
             .init_containers

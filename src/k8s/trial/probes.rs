@@ -17,7 +17,7 @@ const REFUSED: &str = r#"while read -r kind _ _ _ _ _ _ failed _; do
     [ "$kind" != Tcp: ] || count=$failed; done </proc/net/snmp; echo "$count""#;
 
 /// Sorts the `new` probes by whether they are among the `old` ones, which work on a running server.
-pub(super) fn select(design: &mut Design, (old, new): (&[Probe], &[Probe]), has_start_hook: bool) {
+pub(super) fn select(design: &mut Design, old: &[Probe], new: &[Probe], has_start_hook: bool) {
     for probe in new {
         let lacks_files = match &probe.target {
             Target::Command(words) => {
@@ -112,7 +112,8 @@ mod tests {
         let new = ["kept", "new", "/utils/kept", "/utils/new"].map(probe);
         select(
             &mut design,
-            (&["kept", "/utils/kept"].map(probe), &new),
+            &["kept", "/utils/kept"].map(probe),
+            &new,
             false,
         );
         assert_eq!(design.changed_probes, [probe("new")]);

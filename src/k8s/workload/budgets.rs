@@ -67,7 +67,7 @@ mod tests {
 
     use super::*;
 
-    fn pod((kind, name): (&str, &str), labels: &Value) -> Rc<Pod> {
+    fn pod(kind: &str, name: &str, labels: &Value) -> Rc<Pod> {
         let owner = json!({ "apiVersion": "v1", "kind": kind, "name": name, "uid": "u" });
         let pod = json!({ "metadata": { "labels": labels, "ownerReferences": [owner] } });
         Rc::new(serde_json::from_value(pod).expect("a pod"))
@@ -106,11 +106,12 @@ mod tests {
     fn the_strictest_budget_that_selects_the_voter_pods_applies() {
         let pods = [
             pod(
-                ("StatefulSet", "prod"),
+                "StatefulSet",
+                "prod",
                 &json!({ "app": "bao", "team": "secrets" }),
             ),
-            pod(("Job", "backup"), &json!({ "app": "backup" })),
-            pod(("StatefulSet", "prod-read"), &json!({ "role": "read" })),
+            pod("Job", "backup", &json!({ "app": "backup" })),
+            pod("StatefulSet", "prod-read", &json!({ "role": "read" })),
         ];
         let by = |labels: &Value, allowed| budget(&json!({ "matchLabels": labels }), allowed);
         let allowed = |budgets: &[Rc<PodDisruptionBudget>]| {

@@ -1,6 +1,5 @@
 //! The reads of an examination.
 
-
 use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 
 use crate::{

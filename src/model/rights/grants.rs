@@ -26,14 +26,16 @@ impl Grants {
     #[must_use]
     pub fn least(
         purpose: Purpose,
-        (kind, cluster): (ClusterKind, &ClusterRef),
+        kind: ClusterKind,
+        cluster: &ClusterRef,
         operator: Option<(&str, &str)>,
         subjects: &[Subject],
     ) -> Self {
         Self::least_in(
             &[ApiGroup::default()],
             purpose,
-            (kind, cluster),
+            kind,
+            cluster,
             operator,
             subjects,
         )
@@ -43,11 +45,12 @@ impl Grants {
     pub(crate) fn least_in(
         groups: &[ApiGroup],
         purpose: Purpose,
-        (kind, cluster): (ClusterKind, &ClusterRef),
+        kind: ClusterKind,
+        cluster: &ClusterRef,
         operator: Option<(&str, &str)>,
         subjects: &[Subject],
     ) -> Self {
-        let mut role = Role::least_in(groups, purpose, (kind, cluster), operator.is_some());
+        let mut role = Role::least_in(groups, purpose, kind, cluster, operator.is_some());
         if kind == ClusterKind::OpenBaoCluster {
             let others = ApiGroup::ALL.into_iter().filter(|it| !groups.contains(it));
             role.rules.extend(others.map(|group| {

@@ -65,7 +65,8 @@ impl Purpose {
     pub(crate) fn extend(
         self,
         grants: &mut Grants,
-        (kind, cluster): (ClusterKind, &ClusterRef),
+        kind: ClusterKind,
+        cluster: &ClusterRef,
         groups: &[ApiGroup],
         lock: LockAccess,
         storage: &ReplaceableStorage,

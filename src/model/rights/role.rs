@@ -42,22 +42,19 @@ impl Role {
     #[must_use]
     pub fn least(
         purpose: Purpose,
-        (kind, cluster): (ClusterKind, &ClusterRef),
+        kind: ClusterKind,
+        cluster: &ClusterRef,
         as_operator: bool,
     ) -> Self {
-        Self::least_in(
-            &[ApiGroup::default()],
-            purpose,
-            (kind, cluster),
-            as_operator,
-        )
+        Self::least_in(&[ApiGroup::default()], purpose, kind, cluster, as_operator)
     }
 
     /// Like `least`, for a cluster in any of these API groups.
     pub(crate) fn least_in(
         groups: &[ApiGroup],
         purpose: Purpose,
-        (kind, cluster): (ClusterKind, &ClusterRef),
+        kind: ClusterKind,
+        cluster: &ClusterRef,
         as_operator: bool,
     ) -> Self {
         let config = format!("{}-config", cluster.name);

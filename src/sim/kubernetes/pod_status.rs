@@ -39,7 +39,7 @@ impl Kubernetes {
         #[cfg(test)]
         let status = self.with_obstacle(uid, status);
         #[cfg(test)]
-let node = node.map(|shared| self.node_of(&key.name).map_or(shared, Value::from));
+        let node = node.map(|shared| self.node_of(&key.name).map_or(shared, Value::from));
         let node = node.filter(|node| object.value["spec"]["nodeName"] != *node);
         if node.is_some() || object.value["status"] != status {
             let mut value = object.value.clone();

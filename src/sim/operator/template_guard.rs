@@ -113,7 +113,7 @@ fn marker_for(
         return Ok(None);
     }
     if repair.is_some() || voters.has_mixed_revisions() {
-        return correction(client, resource, voters, hash);
+        return admit_correction(client, resource, voters, hash);
     }
     let strategy = partitioned(voters.replicas());
     voters.patch(
@@ -126,7 +126,7 @@ fn marker_for(
 }
 
 /// A new template interrupts an unfinished rollout only if that rollout cannot finish.
-fn correction(
+fn admit_correction(
     client: &mut Client<'_>,
     resource: &Value,
     voters: &Voters,

@@ -92,7 +92,7 @@ fn run_as(
         namespace: "vault".to_owned(),
         name: "prod".to_owned(),
     };
-    let role = Role::least(purpose, (kind, &cluster), false);
+    let role = Role::least(purpose, kind, &cluster, false);
     server.world().kubernetes.bind_role("least", role);
     let output = server.run(line);
     let world = server.world();

@@ -116,7 +116,8 @@ fn rbac_example() -> Vec<u8> {
     let least = |purpose| {
         Grants::least(
             purpose,
-            (ClusterKind::OpenBaoCluster, &cluster),
+            ClusterKind::OpenBaoCluster,
+            &cluster,
             None,
             &subjects,
         )

@@ -76,7 +76,7 @@ impl Least {
             Strategy::Chart => ClusterKind::StatefulSet,
             _ => ClusterKind::OpenBaoCluster,
         };
-        let role = Role::least(purpose, (kind, &cluster), false);
+        let role = Role::least(purpose, kind, &cluster, false);
         world.lock().kubernetes.bind_role(USER, role.clone());
         let called = Arc::new(AtomicBool::new(false));
         let stage = Executor::new(world.clone(), Pace::Max, called).expect("a stage");

@@ -1,6 +1,5 @@
 //! The next step of a drain and of a seal migration.
 
-
 use super::*;
 use crate::model::{
     config::{

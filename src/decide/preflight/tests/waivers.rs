@@ -2,9 +2,9 @@
 
 use super::{Healthy, Mutation};
 use crate::model::{
-        check::{finding::Verdict, waiver::Waiver},
-        fact::Fact,
-    };
+    check::{finding::Verdict, waiver::Waiver},
+    fact::Fact,
+};
 
 fn ignore(id: &str) -> Waiver {
     Waiver::IgnoreCheck(id.into())

@@ -257,13 +257,17 @@ impl<'a> Draft<'a> {
     /// The version that last used a store.
     fn version_of(&self, server: &Server, source: &FoundStore) -> Option<Version> {
         let runs_on_source = match source.store.kind {
-// A volume can hold several Raft stores.
-StoreKind::Raft => migration::runs_on(&source.store, server, self.view),
-kind => migration::running(&server.pod, self.view) == Running::On(kind),
-};
-if !runs_on_source { return source.version.clone(); }
-// A sealed server may have a version that has never opened the data.
-        let reported = self.view.health(&server.pod)
+            // A volume can hold several Raft stores.
+            StoreKind::Raft => migration::runs_on(&source.store, server, self.view),
+            kind => migration::running(&server.pod, self.view) == Running::On(kind),
+        };
+        if !runs_on_source {
+            return source.version.clone();
+        }
+        // A sealed server may have a version that has never opened the data.
+        let reported = self
+            .view
+            .health(&server.pod)
             .filter(|it| !it.sealed && !it.standby || source.version.is_none())
             .and_then(|it| it.version.clone());
         reported.or_else(|| source.version.clone())

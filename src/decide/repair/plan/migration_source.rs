@@ -146,13 +146,13 @@ impl<'a> Draft<'a> {
             && current.is_some_and(is_raft);
         choices
             .into_iter()
-            .flat_map(|it| self.to_choose(server, it, current))
+            .flat_map(|it| self.advise_on_store(server, it, current))
             .chain(is_stray.then(|| NextStep::note(IN_HA_MODE)))
             .collect()
     }
 
     /// The steps that migrate a store, or that start the server on it if it cannot be migrated.
-    fn to_choose(
+    fn advise_on_store(
         &self,
         server: &Server,
         found: &FoundStore,
