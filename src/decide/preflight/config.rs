@@ -95,7 +95,7 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: CheckId, what: &str, gap
 pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> Finding {
     if syntax_error(preflight).is_some() {
         return match (gap, usual.verdict) {
-            (Gap::Unreadable(_), Verdict::Unknown) => Finding {
+            (Gap::Unreadable(_) | Gap::RequestFailed(_), Verdict::Unknown) => Finding {
                 blocked_by: Some(CheckId::ConfigChanges),
                 ..Finding::unknown(usual.id, usual.message)
             },

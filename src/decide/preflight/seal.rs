@@ -51,7 +51,7 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
                     format!("{message}, and baoctl cannot tell if {plugin} is declared: {gap}");
                 for_gap(preflight, gap, Finding::unknown(ID, message).steps(steps))
             }
-            (None, Some(gap)) if seal.is_none() || matches!(gap, Gap::Unreadable(_)) => {
+            (None, Some(gap)) if seal.is_none() || gap.is_fault() => {
                 unverified(preflight, ID, "the seal of the new pods", gap)
             }
             (None, _) => Finding::pass(ID, format!("seal {}", seal.unwrap_or(SHAMIR))),

@@ -30,7 +30,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         // A second file that has changed since the start, such as one with a rotated credential, does not
         // hide the storage stanza of the first.
         let running = running.filter(|it| {
-            it.data_location().is_none() || matches!(it.gap, Some(Gap::Unreadable(_)))
+            it.data_location().is_none() || it.gap.as_ref().is_some_and(Gap::is_fault)
         });
         let mut configs = next.chain(running);
         if let Some(gap) = configs.find_map(|config| config.gap.as_ref()) {

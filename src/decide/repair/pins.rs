@@ -154,7 +154,7 @@ pub(super) fn node_ids(repair: &Repair, view: &View) -> Result<(), Refusal> {
 pub(super) fn unknown(repair: &Repair, set: &Workload, view: &View) -> Option<String> {
     let servers = view.servers.known().into_iter().flatten();
     let mut gaps = servers.filter_map(|it| it.next.gap.as_ref());
-    let failed_read = gaps.find(|it| matches!(it, Gap::Unreadable(_)));
+    let failed_read = gaps.find(|it| it.is_fault());
     if let Some(why) = view.servers.unknown() {
         Some(format!("cannot read the configuration: {why}"))
     } else if let Some(gap) = failed_read

@@ -98,7 +98,7 @@ impl Description {
     /// Records why part of the configuration is unknown. Only one reason is kept: `Unreadable`
     /// takes precedence over `Inaccessible`, because it stops the upgrade.
     fn lacks(&mut self, gap: Gap) {
-        if self.config.gap.is_none() || matches!(gap, Gap::Unreadable(_)) {
+        if self.config.gap.is_none() || gap.is_fault() {
             self.config.gap = Some(gap);
         }
     }

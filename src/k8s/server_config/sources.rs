@@ -79,20 +79,18 @@ impl<C: Clock + 'static> Kube<C> {
             }
             // Omit the error for a Secret, because a decoding error can quote its data.
             Err(_) if matches!(source, Source::Secret(_)) => {
-                Err(Gap::Unreadable(format!("{READING} {what} failed")))
+                Err(Gap::RequestFailed(format!("reading {what} failed")))
             }
-            Err(error) => Err(Gap::Unreadable(format!("{READING} {what} failed: {error}"))),
+            Err(error) => Err(Gap::RequestFailed(format!(
+                "reading {what} failed: {error}"
+            ))),
         }
     }
 }
 
-/// The prefix that marks a `Gap::Unreadable` message as a failed request, which a retry may fix. A
-/// prefix is used instead of a new variant because `Gap` is public API.
-const READING: &str = "reading";
-
 pub(in crate::k8s) fn failed_read(gap: &Gap) -> Option<PortError> {
     match gap {
-        Gap::Unreadable(why) if why.starts_with(READING) => Some(PortError::other(why.clone())),
+        Gap::RequestFailed(why) => Some(PortError::other(why.clone())),
         Gap::Unreadable(_) | Gap::Inaccessible(_) => None,
     }
 }

@@ -147,13 +147,22 @@ pub struct ServerConfig {
 pub enum Gap {
     /// baoctl has no access to it, for example because it is in a Secret.
     Inaccessible(String),
-    /// Reading or parsing it failed.
+    /// It is missing, or cannot be parsed.
     Unreadable(String),
+    /// The request for it failed, and a retry may succeed.
+    RequestFailed(String),
+}
+
+impl Gap {
+    /// Whether baoctl should have been able to read it.
+    pub(crate) const fn is_fault(&self) -> bool {
+        !matches!(self, Self::Inaccessible(_))
+    }
 }
 
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (Self::Inaccessible(why) | Self::Unreadable(why)) = self;
+        let (Self::Inaccessible(why) | Self::Unreadable(why) | Self::RequestFailed(why)) = self;
         f.write_str(why)
     }
 }

@@ -205,7 +205,7 @@ impl<'a> Draft<'a> {
             pod, running, next, ..
         } = release.server;
         let why = match (storage_advice::data_mount(next), &next.gap) {
-            (None, Some(gap)) | (_, Some(gap @ Gap::Unreadable(_))) => {
+            (None, Some(gap)) | (_, Some(gap @ (Gap::Unreadable(_) | Gap::RequestFailed(_)))) => {
                 format!("cannot read the configuration of {pod}: {gap}")
             }
             (None, None) => {
