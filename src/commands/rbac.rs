@@ -132,7 +132,7 @@ fn openbao_policy(screen: Screen, purpose: Purpose) -> Result<Vec<u8>, Error> {
             return Err(usage("`baoctl pause` does not need an OpenBao policy")
                 .hint("Omit --openbao-policy"));
         }
-        Format::Human => policy::hcl_of(&mut text, needs)?,
+        Format::Human => policy::hcl(&mut text, needs)?,
         Format::Json => writeln!(text, "{:#}", policy_json(needs))?,
         _ => {
             return Err(

@@ -193,7 +193,6 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
     forward! {
         within |it: &Self| it.api;
         fn workload(cluster: &Cluster, pool: Pool, freshness: Freshness) -> Option<Workload>;
-        fn disruptions_allowed(cluster: &Cluster) -> Option<i32>;
         fn budget(cluster: &Cluster) -> Option<DisruptionBudget>;
         fn active_jobs(cluster: &Cluster) -> Vec<String>;
         fn claims(pods: &[PodName]) -> Vec<MountedClaim>;

@@ -299,12 +299,6 @@ pub enum EventKind {
 }
 
 impl EventKind {
-    /// Returns true if this is the last event of a run, so that only the result follows.
-    #[must_use]
-    pub const fn is_terminal(&self) -> bool {
-        matches!(self, Self::Halted { .. } | Self::Finished { .. })
-    }
-
     /// Returns true if the event is included in the run's recording and gets a sequence number.
     #[must_use]
     pub const fn is_recorded(&self) -> bool {

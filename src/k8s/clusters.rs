@@ -83,25 +83,6 @@ pub async fn chart_clusters(client: &Client, namespace: &str) -> Result<Vec<Stri
     Ok(by_statefulset(client, namespace).await?.chart)
 }
 
-/// Returns the OpenBaoClusters of all namespaces, sorted by namespace and name. A cluster that
-/// cannot be parsed is included with the reason.
-///
-/// # Errors
-///
-/// The request fails or is forbidden, or the kind is not installed.
-pub async fn all_clusters(client: &Client) -> Result<Vec<(ClusterRef, Fact<Cluster>)>, PortError> {
-    let mut found: Vec<(ClusterRef, Fact<Cluster>)> = Vec::new();
-    let keep = |object: &DynamicObject| {
-        found.push((
-            reference(object),
-            parse(object, profile::of_object(object)).into(),
-        ));
-    };
-    list(client, None, None, keep).await?;
-    found.sort_by(|(a, _), (b, _)| a.cmp(b));
-    Ok(found)
-}
-
 /// Calls `found` for each OpenBaoCluster. Fails if any served group cannot be listed, because a
 /// partial result would look complete.
 async fn list(

@@ -38,8 +38,8 @@ pub use client::{
     impersonation::OperatorAccount,
     request_deadline::RequestDeadline,
 };
-pub use clusters::{all_clusters, chart_clusters, clusters};
 pub(crate) use clusters::{by_statefulset, clusters_in};
+pub use clusters::{chart_clusters, clusters};
 pub(crate) use identity::ClusterIdentity;
 pub(crate) use job_state::{JobState, WaveJob, wave_job};
 pub use kube::Client;

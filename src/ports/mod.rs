@@ -103,9 +103,6 @@ pub trait Workloads {
         freshness: Freshness,
     ) -> Result<Option<Workload>, PortError>;
 
-    /// `status.disruptionsAllowed` of the cluster's budget; `None` without one.
-    async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError>;
-
     /// Returns the most restrictive PodDisruptionBudget that selects a voter, if there is one.
     async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError>;
 

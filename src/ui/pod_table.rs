@@ -13,15 +13,7 @@ use crate::model::assessment::Server;
 const SPARE: [usize; 4] = [4, 6, 8, 7];
 
 /// Writes a row for each pod, with a dash for each unknown value.
-///
-/// # Errors
-/// When the output cannot be written to.
-pub fn write(out: &mut dyn Write, look: Look, pods: &[PodStatus]) -> io::Result<()> {
-    placed(out, look, pods, &[])
-}
-
-/// Like `write`, with the nodes and zones of the `servers`.
-pub(super) fn placed(
+pub(super) fn write(
     out: &mut dyn Write,
     look: Look,
     pods: &[PodStatus],

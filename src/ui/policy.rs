@@ -5,14 +5,7 @@ use std::io::{self, Write};
 use crate::model::rights::{PathNeed, Purpose, policy_json, policy_needs};
 
 /// Writes the policy as HCL, with a comment that explains each path.
-///
-/// # Errors
-/// When the output cannot be written to.
-pub fn hcl(out: &mut dyn Write, purpose: Purpose) -> io::Result<()> {
-    hcl_of(out, policy_needs(purpose))
-}
-
-pub(crate) fn hcl_of(
+pub(crate) fn hcl(
     out: &mut dyn Write,
     needs: impl Iterator<Item = &'static PathNeed>,
 ) -> io::Result<()> {
@@ -22,12 +15,4 @@ pub(crate) fn hcl_of(
         writeln!(out, "  capabilities = {:?}\n}}", need.capabilities)?;
     }
     Ok(())
-}
-
-/// Writes the policy as JSON, which OpenBao also accepts.
-///
-/// # Errors
-/// When the output cannot be written to.
-pub fn json(out: &mut dyn Write, purpose: Purpose) -> io::Result<()> {
-    writeln!(out, "{:#}", policy_json(policy_needs(purpose)))
 }

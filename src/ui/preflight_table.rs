@@ -10,7 +10,7 @@ use crate::model::{
     check::{
         CheckId,
         finding::{Finding, Verdict, reported},
-        remark::{self, Brief, Remark},
+        remark::{self, Brief},
     },
     exit_code::ExitCode,
 };
@@ -342,12 +342,13 @@ mod tests {
                 "cluster.claim".into(),
                 "this cluster is not managed by the operator",
             )
-            .remark(Remark::OtherPlatform),
+            .remark(remark::Remark::OtherPlatform),
             Finding::warn("version.one-way-pair".into(), dated("you accepted"))
-                .remark(Remark::AcceptedOneWay),
+                .remark(remark::Remark::AcceptedOneWay),
             Finding::warn("version.behavior".into(), dated("PKI changes")),
             Finding::warn("workload.termination-grace".into(), "10 s"),
-            Finding::warn("bao.tls".into(), "the servers do not use TLS").remark(Remark::PlainHttp),
+            Finding::warn("bao.tls".into(), "the servers do not use TLS")
+                .remark(remark::Remark::PlainHttp),
             Finding::warn(
                 "bao.auto-unseal".into(),
                 "the configuration could not be read",

@@ -19,7 +19,7 @@ pub(crate) struct Login<'a> {
 
 fn requests(login: &Login<'_>) -> io::Result<Value> {
     let mut rules = Vec::new();
-    policy::hcl_of(&mut rules, Purpose::Repair.policy_needs())?;
+    policy::hcl(&mut rules, Purpose::Repair.policy_needs())?;
     Ok(json!([
         {
             "name": format!("{ROLE}-policy"),

@@ -58,7 +58,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
     }
     if !status.pods.is_empty() {
         writeln!(out)?;
-        pod_table::placed(out, look, &status.pods, &assessment.servers)?;
+        pod_table::write(out, look, &status.pods, &assessment.servers)?;
     }
     for problem in problems
         .iter()

@@ -15,8 +15,6 @@ use crate::{
         advice::{command::Command, next_step::NextStep},
         assessment::Assessment,
         check::{CheckId, Excuse, finding::Finding},
-        config::server_config::ServerConfig,
-        evidence::Evidence,
         inventory::Inventory,
         kube::workload::Workload,
         names::PodName,
@@ -366,12 +364,13 @@ impl<'a> Scaling<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::{config::server_config::ServerConfig, evidence::Evidence};
     use crate::{
         decide::{assessment::assess, example::Example},
         model::{
             check::finding::Verdict,
             config::{
-                server_config::{Server, ServerConfig},
+                server_config::Server,
                 storage::{Backing, Mount},
             },
             fact::Fact,

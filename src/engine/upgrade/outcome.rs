@@ -8,7 +8,6 @@ use crate::{
         assessment::Problem,
         cluster_health::ClusterHealth,
         exit_code::ExitCode,
-        names::PodName,
         observation::Observation,
         run::{halt::Halt, record::RunRecord},
     },

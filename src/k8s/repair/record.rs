@@ -12,7 +12,7 @@ use crate::{
         layout::RunStore,
         run_record::{self, RunWrite},
     },
-    model::{explanation::Cause, fact::Fact, repair::Repair, run::record::RunRecord},
+    model::{fact::Fact, repair::Repair, run::record::RunRecord},
     ports::{
         Clock, PortError, WriteMode,
         repair::{RecordWrite, Recorded},
@@ -147,6 +147,7 @@ impl<C: Clock + 'static> Kube<C> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::explanation::Cause;
 
     /// A repair record in the earliest version of its format.
     const STORED: &str = r#"{"v":3,"run":"{\"v\":1,\"future\":true}","repair":{"id":"0a1b2c3d","user":"ci",

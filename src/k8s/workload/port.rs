@@ -70,10 +70,6 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         self.workloads.of(set, pods).map(Some)
     }
 
-    async fn disruptions_allowed(&self, cluster: &Cluster) -> Result<Option<i32>, PortError> {
-        Ok(self.budget(cluster).await?.map(|budget| budget.allowed))
-    }
-
     async fn budget(&self, cluster: &Cluster) -> Result<Option<DisruptionBudget>, PortError> {
         self.watches.catch_up().await;
         let budgets = match self.watches.read(|kinds| kinds.budgets.copy.list()) {

@@ -5,10 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{
-    advice::{evidence_line::EvidenceLine, next_step::NextStep},
-    exit_code::ExitCode,
-};
+use crate::model::{advice::next_step::NextStep, exit_code::ExitCode};
 
 /// The result of the last unattended upgrade.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,6 +88,7 @@ impl StoredResult {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::advice::evidence_line::EvidenceLine;
     use crate::model::advice::evidence_line::before_container_log;
 
     const STORED: &str = r#"{"since":"2027-01-04T18:16:05Z","exitCode":3,"reason":"file storage",

@@ -20,6 +20,7 @@ mod eviction;
 mod fault_hooks;
 mod faults;
 mod fields;
+#[cfg(test)]
 mod fixture;
 mod generation;
 mod history;
@@ -85,7 +86,6 @@ pub use self::{
     audit::Audit,
     caller::{Caller, OPERATOR},
     faults::{Faults, Injected, WriteFault},
-    fixture::Fixture,
     generation::Generation,
     history::Watching,
     image_pinning::Pins,

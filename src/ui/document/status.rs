@@ -165,14 +165,6 @@ pub struct ColoursStatus {
     pub back: bool,
 }
 
-impl ColoursStatus {
-    /// Returns true if the run stops before completion and waits for the user to continue it.
-    #[must_use]
-    pub const fn stops(&self) -> bool {
-        !self.back && !matches!(self.until, Until::Done)
-    }
-}
-
 impl UpgradeStatus {
     /// Sets the next steps, and copies their commands to `next`.
     pub(crate) fn advise(&mut self, steps: Vec<NextStep>) {

@@ -463,9 +463,7 @@ fn malformed_jobs_and_disruption_budgets_are_sanitized_or_rejected() {
     let pods = list(&recorded("stuck-rolling/pods"));
     feed("PodDisruptionBudgets", &spoiling(), |spoiling| {
         let answers = [(200, mutated(&budgets, &spoiling)), (200, bytes(&pods))];
-        match server.asked(answers, async |kube| {
-            kube.disruptions_allowed(&cluster).await
-        }) {
+        match server.asked(answers, async |kube| kube.budget(&cluster).await) {
             Ok(_) => Ok(()),
             Err(error) => fit_error(&error),
         }

@@ -9,15 +9,6 @@ use jiff::{SignedDuration, Timestamp};
 use self::table::{BROKEN, CORRUPT, FAMILIES, NOT_INITIALIZED};
 use crate::model::{config::audit_device::AuditDevice, log_cause::LogCause};
 
-/// Why a server exited or cannot lead, with the log line that shows it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Cause<'a> {
-    /// The cause, as a sentence fragment.
-    pub what: &'static str,
-    /// The log line that shows the cause.
-    pub line: &'a str,
-}
-
 /// A failure that a log shows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Logged<'a> {
@@ -153,13 +144,6 @@ pub(crate) fn shows_election(log: &[String]) -> bool {
                 && it.contains("post-unseal setup failed")
                 && !it.contains(AS_STANDBY)
         })
-}
-
-/// The most recent cause of failure that a log shows.
-#[must_use]
-pub fn cause(log: &[String]) -> Option<Cause<'_>> {
-    let Logged { what, line, .. } = causes(log).next()?;
-    Some(Cause { what, line })
 }
 
 /// The most recent failure that keeps a server from serving. A queued step-down does not.
@@ -393,6 +377,10 @@ pub(crate) fn latest_errors(log: &[String], with_last_lines: bool) -> Vec<&str> 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn cause(log: &[String]) -> Option<Logged<'_>> {
+        causes(log).next()
+    }
     use crate::model::{run::halt_cause::HaltCause, text::redact::redacted};
 
     fn of(line: &str) -> Option<&'static str> {

@@ -2,7 +2,7 @@
 //! against the simulated API server.
 
 use super::world::{Shared, World};
-use crate::sim::kubernetes::{Caller, Fixture, Key, Kind, Lock};
+use crate::sim::kubernetes::{Caller, Key, Kind, Lock, fixture::Fixture};
 use crate::{
     k8s::Kube,
     model::{
@@ -189,7 +189,9 @@ async fn replace_all(shared: &Shared, kube: &Kube<Shared>) {
         assert!(new.ready && new.revision == set.update_revision, "{new:?}");
         assert_eq!(new.image.as_deref(), Some(IMAGE));
         assert_eq!(
-            kube.disruptions_allowed(&cluster(kube).await).await,
+            kube.budget(&cluster(kube).await)
+                .await
+                .map(|it| it.map(|budget| budget.allowed)),
             Ok(Some(1))
         );
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::world::World;
-use crate::sim::kubernetes::{Caller, Fixture, Key, Kind, PodTruth};
+use crate::sim::kubernetes::{Caller, Key, Kind, PodTruth, fixture::Fixture};
 use crate::sim::{
     processes::{Probed, Process},
     sim_time::SimTime,

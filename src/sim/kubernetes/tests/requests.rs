@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::world::World;
-use crate::sim::kubernetes::{Caller, Fixture, Generation, Handled, Kind, WriteFault};
+use crate::sim::kubernetes::{Caller, Generation, Handled, Kind, WriteFault, fixture::Fixture};
 
 const CR: &str = "/apis/openbao.org/v1alpha1/namespaces/vault/openbaoclusters/prod";
 const SET: &str = "/apis/apps/v1/namespaces/vault/statefulsets/prod";
