@@ -59,6 +59,33 @@ fn a_kubeconfig_list_skips_missing_files_and_empty_values() {
 }
 
 #[test]
+fn the_files_of_kind_eks_gke_and_aks_log_in() {
+    let api = api("providers");
+    let plugin = api.write("plugin", r#"echo '{"status":{"token":"from-plugin"}}'"#);
+    let exec = |rest: &str| {
+        format!("{{exec: {{apiVersion: client.authentication.k8s.io/v1beta1, command: sh, args: ['{plugin}'], {rest}}}}}")
+    };
+    let [cert, key] = identity(&authority()).map(|it| STANDARD.encode(it));
+    let pair = format!("client-certificate-data: {cert}, client-key-data: {key}");
+    let from_plugin = "Bearer from-plugin";
+    for (name, user, authorization) in [
+        ("kind-dev", format!("{{{pair}}}"), ""),
+        ("arn:aws:eks:eu-west-1:123456789012:cluster/prod", exec("env: null, interactiveMode: IfAvailable, provideClusterInfo: false"), from_plugin),
+        ("gke_project_europe-west1_prod", exec("installHint: Install the plugin, provideClusterInfo: true"), from_plugin),
+        ("clusterUser_group_prod", format!("{{{pair}, token: local}}"), "Bearer local"),
+    ] {
+        let address = &api.address;
+        let ca = STANDARD.encode(&api.ca);
+        let text = format!(
+            "apiVersion: v1\nkind: Config\npreferences: {{}}\ncurrent-context: {name}\ncontexts:\n- name: {name}\n  context:\n    cluster: {name}\n    user: {name}\nclusters:\n- name: {name}\n  cluster:\n    server: https://{address}\n    tls-server-name: localhost\n    certificate-authority-data: {ca}\nusers:\n- name: {name}\n  user: {user}\n"
+        );
+        let request = request(&api, &api.write("config", text));
+        assert_eq!(request.authorization, authorization, "{name}");
+        assert_eq!(request.certificate.is_some(), user.contains(&pair), "{name}");
+    }
+}
+
+#[test]
 fn an_incomplete_entry_and_a_repeated_key_are_accepted() {
     let api = api("incomplete");
     let config = api.kubeconfig("{token: first, token: last}");
