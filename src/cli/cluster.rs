@@ -66,7 +66,9 @@ impl Command {
     pub(super) fn cluster_mut(&mut self) -> Option<&mut String> {
         match self {
             Self::Preflight(typed) => typed.cluster.as_mut(),
-            Self::Upgrade(UpgradeCommand::Rolling(typed)) => typed.cluster.as_mut(),
+            Self::Upgrade(UpgradeCommand::Rolling(typed)) | Self::Guide(typed) => {
+                typed.cluster.as_mut()
+            }
             Self::Upgrade(UpgradeCommand::BlueGreen(typed)) => typed.cluster.as_mut(),
             Self::Upgrade(UpgradeCommand::Promote(typed)) => typed.cluster.as_mut(),
             Self::Upgrade(UpgradeCommand::Abort(typed) | UpgradeCommand::Rollback(typed)) => {
@@ -78,7 +80,6 @@ impl Command {
             Self::SupportBundle(typed) => typed.cluster.as_mut(),
             Self::Rbac(typed) => typed.cluster.as_mut(),
             Self::Rehearse(typed) => typed.arguments_mut().from_cluster.as_mut(),
-            Self::Guide(typed) => typed.cluster.as_mut(),
             Self::Recovery(typed) => typed.connection_mut().0.as_mut(),
             Self::Fleet(_)
             | Self::Replay(_)

@@ -313,13 +313,12 @@ impl Command {
             Self::Status(it) => &mut it.access,
             Self::SupportBundle(it) => &mut it.access,
             Self::Resume(it) => &mut it.change.access,
-            Self::Upgrade(UpgradeCommand::Rolling(it)) => &mut it.change.access,
+            Self::Upgrade(UpgradeCommand::Rolling(it)) | Self::Guide(it) => &mut it.change.access,
             Self::Upgrade(UpgradeCommand::BlueGreen(it)) => &mut it.change.access,
             Self::Upgrade(UpgradeCommand::Promote(it)) => &mut it.change.access,
             Self::Upgrade(UpgradeCommand::Abort(it) | UpgradeCommand::Rollback(it)) => {
                 &mut it.change.access
             }
-            Self::Guide(it) => &mut it.change.access,
             Self::Recovery(it) => return it.connection_mut().1,
             Self::Pause(_)
             | Self::Fleet(_)

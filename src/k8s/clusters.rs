@@ -6,19 +6,12 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::{Api, Client, ResourceExt, api::ListParams, core::DynamicObject};
 
 use crate::{
-    model::{
-        cluster::Cluster, fact::Fact, names::ClusterRef, platform::ApiGroup,
-        text::sanitize::sanitized,
-    },
+    model::{platform::ApiGroup, text::sanitize::sanitized},
     ports::PortError,
 };
 
 use super::listing::{ClusterFilter, each_resource, reference};
-use crate::k8s::{
-    chart::cluster as chart,
-    client::errors::port_error,
-    operator::{cluster::parse, profile},
-};
+use crate::k8s::{chart::cluster as chart, client::errors::port_error, operator::profile};
 
 /// The maximum length of a Kubernetes name.
 const LONGEST: usize = 253;

@@ -51,6 +51,7 @@ impl Cause {
 }
 
 impl Explanation {
+    #[must_use]
     pub const fn cause(&self) -> Cause {
         self.cause
     }

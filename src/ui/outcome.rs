@@ -188,7 +188,7 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         writeln!(out, "{}", look.line("", Tone::Good, &title))?;
     }
     if look.is_verbose() {
-        for pod in result.pods.iter() {
+        for pod in &result.pods {
             // A pod has no timings if it was already upgraded, or if this is a blue/green run, which
             // replaces no pod.
             let spent = match pod.timings.total_ms() {

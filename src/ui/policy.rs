@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::model::rights::{PathNeed, Purpose, policy_json, policy_needs};
+use crate::model::rights::PathNeed;
 
 /// Writes the policy as HCL, with a comment that explains each path.
 pub(crate) fn hcl(

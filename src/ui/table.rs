@@ -29,7 +29,7 @@ pub fn write<const N: usize>(
         }
     }
     if look.detail != Detail::Wide {
-        for column in spare.iter() {
+        for column in spare {
             let shown = widths.iter().filter(|width| **width > 0);
             let needed: usize = shown.map(|width| width + 2).sum();
             if look.columns.now().is_some_and(|columns| needed > columns) {

@@ -73,7 +73,6 @@ pub(crate) fn image(version: &Version) -> String {
 }
 
 impl Fixed {
-    #[expect(clippy::too_many_lines, reason = "one line for each field")]
     pub(crate) fn new(n: u8, one_way: bool, order: Order) -> Self {
         let old = Version::new(2, if one_way { 6 } else { 7 }, 1);
         let new = Version::new(2, 7, 2);

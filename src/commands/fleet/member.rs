@@ -321,7 +321,7 @@ impl Shared {
         strategy: FleetStrategy,
         now: Timestamp,
     ) -> Result<Request, Error> {
-        if let Some(why) = self.conflict(member, strategy) {
+        if let Some(why) = Self::conflict(member, strategy) {
             let Member { line, id, .. } = member;
             let message = format!("the settings on line {line} do not apply to {id}: {why}");
             return Err(Error::new(ExitCode::Usage, message));
@@ -373,7 +373,7 @@ impl Shared {
 
     /// Returns the usage error that `baoctl upgrade` would report for these settings, if any.
     /// Validating the fleet file does not detect these.
-    fn conflict(&self, member: &Member, strategy: FleetStrategy) -> Option<String> {
+    fn conflict(member: &Member, strategy: FleetStrategy) -> Option<String> {
         if strategy == FleetStrategy::BlueGreen && member.sets_image() {
             return Some("unexpected argument '--set-image' found".to_owned());
         }

@@ -319,7 +319,7 @@ impl<E: Environment> Guide<'_, E> {
             && !seen.session.is_simulated
             && let Some(directory) = super::files::private(&self.cluster, ".")
         {
-            self.answer(&format!(
+            self.answer(format!(
                 "--snapshot {}",
                 directory.components().as_path().display()
             ));

@@ -256,7 +256,7 @@ mod tests {
             set.image.clone_from(&image);
             set.update_revision = "next".to_owned();
             if !has_changed {
-                for pod in set.pods.iter_mut() {
+                for pod in &mut set.pods {
                     pod.image.clone_from(&image);
                 }
             }

@@ -41,11 +41,11 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
     let session = checks.session;
     let record = &*run.record;
     let survey = &evaluation.survey;
-    let plan = if !run.record.is_cure() {
-        outline(record, survey, &evaluation.order_reason)
-    } else {
+    let plan = if run.record.is_cure() {
         let cluster = &session.cluster.reference;
         without_leader_move::of_cure(cluster, run, &survey.observed, &checks.reading.evidence)
+    } else {
+        outline(record, survey, &evaluation.order_reason)
     };
     let mut plan = hand_over::plan(plan, request.driver_change);
     plan.config_changes

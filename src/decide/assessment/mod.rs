@@ -112,10 +112,6 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     problems.extend(context.expiring_certificate());
     problems.extend(seal::pending_change(context));
     restarts::add_problems(context, &health, &mut problems);
-    let is_recorded = |id| cluster_ids::groups(own).contains_key(id);
-    let is_original_known = split.as_ref().is_none_or(|split| split.is_certain)
-        && cluster_ids::recorded(observed).is_none_or(is_recorded);
-    let id = cluster_ids::groups(own).into_keys().next();
     let mut assessment = Assessment {
         last_result: None,
         notes: placement::majority(&servers, context)
@@ -128,11 +124,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         servers,
         problems,
         health,
-        original_id: if is_original_known {
-            id.map(str::to_owned)
-        } else {
-            None
-        },
+        original_id: original_id(observed, split.as_ref()),
         logged_members: logged,
         newer_leader: context.newer_leader(),
         has_endangered_volume: claims::endanger_volume(observed, evidence),
@@ -161,6 +153,17 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         .sort_by_key(|problem| (problem.severity, problem.id));
     drain::add_note(&mut assessment, context);
     assessment
+}
+
+/// The ID of the cluster that the servers should form, if that is certain.
+fn original_id(observed: &Observation, split: Option<&clusters::Split>) -> Option<String> {
+    let groups = cluster_ids::groups(split.map_or(observed, |it| &it.own));
+    let is_known = split.is_none_or(|it| it.is_certain)
+        && cluster_ids::recorded(observed).is_none_or(|id| groups.contains_key(id));
+    if !is_known {
+        return None;
+    }
+    groups.into_keys().next().map(str::to_owned)
 }
 
 /// The state of each server, and the problems that keep servers from working. `observed` also has the

@@ -28,12 +28,10 @@ impl Context<'_> {
         };
         let state = if pod.terminating {
             pod_state::kept_by(pod)
+        } else if pod_failure::from_events(pod).is_none() {
+            pod_state::detail(pod)
         } else {
-            if pod_failure::from_events(pod).is_none() {
-                pod_state::detail(pod)
-            } else {
-                None
-            }
+            None
         };
         let warnings = self.evidence.warnings.get(name).unwrap_or(&pod.warnings);
         let current = warnings

@@ -67,9 +67,7 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
 
 /// The write that a stopping run still owes for the pods that it has printed as `done`.
 pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
-    if world.history.published.is_none() {
-        return None;
-    }
+    world.history.published.as_ref()?;
     let cluster = in_progress(world)?;
     let stored = &cluster.status.upgrade.as_ref()?.completed_pods;
     let voters = world.observed.voters.known()?;

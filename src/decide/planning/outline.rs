@@ -75,23 +75,14 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         steps: Vec::new(),
         point_of_no_return: None,
     };
-    let held = [Pool::ReadReplicas, Pool::Voters]
-        .into_iter()
-        .filter_map(|kind| Some((kind, observed.workload(kind)?)))
-        .filter(|(_, workload)| {
-            // Once the template has the target image, the run is already lowering the partition, so
-            // do not plan a step that holds this StatefulSet.
-            let begun = run.target.is_image(workload.image.as_deref());
-            workload.replicas > 0 && !is_held(workload) && !begun
-        })
-        .map(|(kind, workload)| (kind, workload.name.clone()))
-        .collect();
     match run.kind() {
         RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
             draft.prepare_chart(&reference);
         }
         RunKind::CrOnly => draft.snapshot(),
-        RunKind::Rolling | RunKind::Restart | RunKind::BlueGreen => draft.prepare(held),
+        RunKind::Rolling | RunKind::Restart | RunKind::BlueGreen => {
+            draft.prepare(find_unheld(run, observed))
+        }
     }
     let rendering = rendering::due(run, observed, DriverChange::None);
     let mut rendering = rendering.map(|reason| rendering::plan_step(&reference, reason));
@@ -158,6 +149,21 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         client_impact: None,
         step_down_fallback: None,
     }
+}
+
+/// The StatefulSets that the run must still hold.
+fn find_unheld(run: &RunRecord, observed: &Observation) -> Vec<(Pool, String)> {
+    [Pool::ReadReplicas, Pool::Voters]
+        .into_iter()
+        .filter_map(|kind| Some((kind, observed.workload(kind)?)))
+        .filter(|(_, workload)| {
+            // Once the template has the target image, the run is already lowering the partition, so
+            // do not plan a step that holds this StatefulSet.
+            let begun = run.target.is_image(workload.image.as_deref());
+            workload.replicas > 0 && !is_held(workload) && !begun
+        })
+        .map(|(kind, workload)| (kind, workload.name.clone()))
+        .collect()
 }
 
 /// The location of the run record for a cluster that has no OpenBaoCluster.

@@ -15,7 +15,7 @@ use crate::{
     },
     model::{
         check::{CheckId, finding::Finding, missing_flag::MissingFlag, waiver::Waiver},
-        config::server_config::{Gap, Plugin, SHAMIR, Server},
+        config::server_config::{Plugin, SHAMIR, Server},
         server::{backends::NamespaceSeal, node::NodeView},
         version_data::Feature,
     },

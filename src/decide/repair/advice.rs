@@ -414,7 +414,7 @@ fn return_to_old_files(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
         )
     }));
     if can_return {
-        for volume in repair.volumes.iter() {
+        for volume in &repair.volumes {
             let pod = &volume.pod;
             steps.push(NextStep::run(
                 format!("Only to return to the old data, swap the files of {pod}"),

@@ -8,7 +8,7 @@ use crate::{
     },
     model::{
         advice::{command::Command, next_step::NextStep},
-        config::{server_config::Gap, storage::Backing},
+        config::storage::Backing,
         fact::Fact,
         image::{is_mirror, repository, tag},
         kube::{

@@ -222,7 +222,13 @@ impl<C: Clock + 'static> Kube<C> {
                 futures::try_join!(Box::pin(self.dry_run(&compared)), self.node_of(running))?;
             let before = compared.pod_of(&compared.before)?;
             let after = compared.pod_of(&compared.after)?;
-            let pair = scheduling::Pair::new(running, &before, &after, dry_run.admitted, &pods)?;
+            let pair = scheduling::Pair::new(
+                running,
+                &before,
+                &after,
+                dry_run.admitted.as_deref(),
+                &pods,
+            )?;
             Ok(Replacement {
                 pod: PodName(running.name_any()),
                 exceeded_quota: quota::exceeded(

@@ -53,7 +53,7 @@ impl<'a> Pair<'a> {
         running: &'a Pod,
         before: &Pod,
         after: &Pod,
-        admitted: Option<Box<Pod>>,
+        admitted: Option<&Pod>,
         pods: &'a [Rc<Pod>],
     ) -> Result<Self, PortError> {
         let old = requests(before)?;
@@ -61,9 +61,9 @@ impl<'a> Pair<'a> {
         let grows = requests(after)?
             .iter()
             .any(|(resource, it)| Some(it) > old.get(resource).max(held.get(resource)));
-        let pod = admitted.as_deref().unwrap_or(after);
+        let pod = admitted.unwrap_or(after);
         let mut next = Box::new(pod.spec.clone().unwrap_or_default());
-        if let (None, Some(now), Some(declared)) = (&admitted, &running.spec, &before.spec) {
+        if let (None, Some(now), Some(declared)) = (admitted, &running.spec, &before.spec) {
             // Without a dry run, assume that admission adds what it added to the running pod.
             let is_declared = |it: &&_| {
                 declared.tolerations != now.tolerations

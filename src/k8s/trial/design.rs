@@ -133,20 +133,15 @@ impl<C: Clock + 'static> Kube<C> {
             node: like.and_then(|it| it.node.as_deref()),
         };
         let change = self.variant(&selection, &placement, inputs);
-        let new_paths = candidate.new_devices;
-        let is_new = |it: &&AuditDevice| new_paths.is_some_and(|new| new.contains(&it.path));
-        let new_devices: Vec<&AuditDevice> = server.next.audit.iter().filter(is_new).collect();
+        let new_devices = candidate.find_new_devices(server);
         let sinks = new_devices.iter().filter(|it| it.is_sink());
-        let is_unverified =
-            cluster.spec.verifies_images && container.image.as_deref() != Some(image);
-        let unverified = is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()));
         let mut design = Design {
             audit_sinks: sinks.map(|it| it.path.clone()).collect(),
             is_proposal: proposed.is_some(),
             replaced_key: self
                 .read_replaced_key(workload, server, container, &volumes)
                 .await,
-            obstacle: unverified.or(self
+            obstacle: refuse_unverified(cluster, container, image).or(self
                 .unapplied(&change.manifests[0], proposed, &change.inputs)
                 .await),
             ..selection.design(&placement)
@@ -155,8 +150,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut control = None;
         if let Some(running) = running {
             let compared = Box::pin(self.compare(&current, rollout, running)).await?;
-            let has_table = api_devices.is_some();
-            add_changes(&mut design, &compared, image, server, has_table);
+            add_changes(&mut design, &compared, image, server, api_devices.is_some());
             let old = self.working_probes(&compared, server);
             let has_hook = selection.has_start_hook();
             probes::select(&mut design, &old, &compared.probes, has_hook);
@@ -174,16 +168,10 @@ impl<C: Clock + 'static> Kube<C> {
         } else {
             design.unchecked_devices = new_devices.iter().map(|it| it.path.clone()).collect();
         }
-        let running = running.map(AsRef::as_ref);
         let labels = selection.labels(placement.cluster, placement.labels);
-        let vantage = Box::pin(network::compare(
-            self,
-            running,
-            template,
-            &labels,
-            &mut design,
-        ))
-        .await;
+        let running = running.map(AsRef::as_ref);
+        let vantage = network::compare(self, running, template, &labels, &mut design);
+        let vantage = Box::pin(vantage).await;
         Box::pin(vantage.test_destinations(self, server, &mut design)).await;
         Ok(KubeTrial {
             kube: self,
@@ -408,6 +396,18 @@ fn add_changes(
             .untried_changes
             .push("the files of any audit device that was created through the API".to_owned());
     }
+}
+
+impl Candidate<'_> {
+    fn find_new_devices<'s>(&self, server: &'s Server) -> Vec<&'s AuditDevice> {
+        let is_new = |it: &&AuditDevice| self.new_devices.is_some_and(|new| new.contains(&it.path));
+        server.next.audit.iter().filter(is_new).collect()
+    }
+}
+
+fn refuse_unverified(cluster: &Cluster, container: &Container, image: &str) -> Option<Outcome> {
+    let is_unverified = cluster.spec.verifies_images && container.image.as_deref() != Some(image);
+    is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()))
 }
 
 /// The file audit devices without a stanza. Every server opens their files, and a skeleton omits them.

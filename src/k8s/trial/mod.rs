@@ -280,7 +280,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
                 }
             }
             if input.has_placeholders {
-                for name in CHART_PLACEHOLDERS.iter() {
+                for name in &CHART_PLACEHOLDERS {
                     let value = match *name {
                         "HOSTNAME" => self.like.to_string(),
                         _ => self.run(&format!(r#"printf %s "${name}""#)).await?.0,

@@ -50,7 +50,7 @@ pub(crate) fn with_image(image: &str) -> Value {
 /// the operator would continue that work after baoctl has taken it over.
 fn drop_operator_holds(body: &mut Value, workload: &Workload) {
     if workload.operator_hold {
-        for key in OPERATOR_HOLDS.into_iter() {
+        for key in OPERATOR_HOLDS {
             body["metadata"]["annotations"][key] = Value::Null;
         }
     }

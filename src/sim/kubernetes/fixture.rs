@@ -12,7 +12,7 @@ use crate::sim::{processes::Processes, sim_time::SimTime};
 
 /// The settings from which a test cluster's objects are built.
 #[derive(Debug, Clone)]
-pub struct Fixture {
+pub(super) struct Fixture {
     /// The cluster's namespace.
     pub namespace: String,
     /// The cluster's name.
@@ -38,7 +38,7 @@ pub struct Fixture {
 impl Fixture {
     /// `vault/prod` with three voters on this version.
     #[must_use]
-    pub fn new(version: &str) -> Self {
+    pub(super) fn new(version: &str) -> Self {
         Self {
             namespace: "vault".to_owned(),
             name: "prod".to_owned(),
@@ -56,13 +56,13 @@ impl Fixture {
 
     /// The key of the voters' StatefulSet.
     #[must_use]
-    pub fn set(&self) -> Key {
+    pub(super) fn set(&self) -> Key {
         Key::new(Kind::StatefulSet, &self.namespace, &self.name)
     }
 
     /// The key of the OpenBaoCluster.
     #[must_use]
-    pub fn cluster(&self) -> Key {
+    pub(super) fn cluster(&self) -> Key {
         Key::new(
             self.generation.profile().cluster,
             &self.namespace,
@@ -71,7 +71,12 @@ impl Fixture {
     }
 
     /// Creates the cluster's objects, with every pod running and Ready.
-    pub fn install(&self, into: &mut Kubernetes, now: SimTime, processes: &mut dyn Processes) {
+    pub(super) fn install(
+        &self,
+        into: &mut Kubernetes,
+        now: SimTime,
+        processes: &mut dyn Processes,
+    ) {
         into.serve_generation(self.generation);
         into.install_lock(self.lock);
         into.insert(self.resource(now), "kubectl-client-side-apply", now);

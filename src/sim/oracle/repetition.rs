@@ -56,7 +56,7 @@ impl Oracle {
     /// L4: checks the number and spacing of consecutive step-downs of the same leader.
     pub(super) fn steps_down_again(&mut self, pod: &str, now: SimTime) {
         let before = self.stepped_down.as_ref().filter(|(of, _)| of == pod);
-        if self.in_vain <= 0 {
+        if self.in_vain == 0 {
             self.in_vain = 1;
             return;
         }

@@ -43,7 +43,7 @@ impl Oracle {
         }
         let name = resource["metadata"]["name"].as_str().unwrap_or_default();
         if upgrade.is_object() {
-            for pod in completed.iter() {
+            for pod in completed {
                 let ordinal = pod
                     .strip_prefix(name)
                     .and_then(|it| it.strip_prefix('-')?.parse::<u32>().ok());

@@ -63,16 +63,31 @@ fn the_files_of_kind_eks_gke_and_aks_log_in() {
     let api = api("providers");
     let plugin = api.write("plugin", r#"echo '{"status":{"token":"from-plugin"}}'"#);
     let exec = |rest: &str| {
-        format!("{{exec: {{apiVersion: client.authentication.k8s.io/v1beta1, command: sh, args: ['{plugin}'], {rest}}}}}")
+        format!(
+            "{{exec: {{apiVersion: client.authentication.k8s.io/v1beta1, command: sh, args: \
+             ['{plugin}'], {rest}}}}}"
+        )
     };
     let [cert, key] = identity(&authority()).map(|it| STANDARD.encode(it));
     let pair = format!("client-certificate-data: {cert}, client-key-data: {key}");
     let from_plugin = "Bearer from-plugin";
     for (name, user, authorization) in [
         ("kind-dev", format!("{{{pair}}}"), ""),
-        ("arn:aws:eks:eu-west-1:123456789012:cluster/prod", exec("env: null, interactiveMode: IfAvailable, provideClusterInfo: false"), from_plugin),
-        ("gke_project_europe-west1_prod", exec("installHint: Install the plugin, provideClusterInfo: true"), from_plugin),
-        ("clusterUser_group_prod", format!("{{{pair}, token: local}}"), "Bearer local"),
+        (
+            "arn:aws:eks:eu-west-1:123456789012:cluster/prod",
+            exec("env: null, interactiveMode: IfAvailable, provideClusterInfo: false"),
+            from_plugin,
+        ),
+        (
+            "gke_project_europe-west1_prod",
+            exec("installHint: Install the plugin, provideClusterInfo: true"),
+            from_plugin,
+        ),
+        (
+            "clusterUser_group_prod",
+            format!("{{{pair}, token: local}}"),
+            "Bearer local",
+        ),
     ] {
         let address = &api.address;
         let ca = STANDARD.encode(&api.ca);
@@ -81,7 +96,11 @@ fn the_files_of_kind_eks_gke_and_aks_log_in() {
         );
         let request = request(&api, &api.write("config", text));
         assert_eq!(request.authorization, authorization, "{name}");
-        assert_eq!(request.certificate.is_some(), user.contains(&pair), "{name}");
+        assert_eq!(
+            request.certificate.is_some(),
+            user.contains(&pair),
+            "{name}"
+        );
     }
 }
 

@@ -34,7 +34,8 @@ fn a_restore_is_refused_if_the_liveness_probe_or_the_seal_type_would_fail_it() {
 
 #[test]
 fn an_upload_must_fit_the_timeout_of_the_server_that_receives_it() {
-    for (mut case, fits) in [(running(), false), (reinitialize(), true)] {
+    for (make, fits) in [(running as fn() -> _, false), (reinitialize, true)] {
+        let mut case = make();
         for server in &mut case.servers {
             server.next.read_timeout = Some(Duration::from_secs(300));
         }

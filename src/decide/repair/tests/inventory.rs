@@ -82,7 +82,8 @@ fn a_recovery_needs_consent_to_give_up_a_volume_and_first_suggests_moving_it() {
 #[test]
 fn claims_beyond_the_replica_count_are_blocked_before_the_new_history_begins() {
     let is_start = |it: &Step| matches!(it, Step::Recover { .. } | Step::Bootstrap { .. });
-    for mut case in [quorum(), reinitialize()] {
+    for make in [quorum, reinitialize] {
+        let mut case = make();
         case.has_claim(4, ClaimState::Bound);
         case.request.options.accepts_data_loss = true;
         // The list of members shows that prod-4 was removed.
