@@ -213,14 +213,14 @@
 
 - file: src/decide/preflight/version.rs
   rule: |
-    findings.push(if to < from {
+    if to < from {
   wrong: |
     let older = if bugs::has(Bug::VersionsAsText) {
         to.to_string() < from.to_string()
     } else {
         to < from
     };
-    findings.push(if older {
+    if older {
 
 - file: src/decide/operator/at_rest.rs
   rule: |
@@ -409,9 +409,10 @@
 
 - file: src/decide/preflight/version.rs
   rule: |
-    let bad_pair = match data.bad_pair(from, to) {
+    .bad_pair(&run.from, &run.target.version)
   wrong: |
-    let bad_pair = match data.bad_pair(from, to).filter(|_| !bugs::has(Bug::AnyPair)) {
+    .bad_pair(&run.from, &run.target.version)
+    .filter(|_| !bugs::has(Bug::AnyPair))
 
 - file: src/decide/safety/may_disrupt.rs
   rule: |
@@ -419,7 +420,7 @@
   wrong: |
     if bugs::has(Bug::MajorityIsEnough) {
         let unwell: std::collections::BTreeSet<_> = blockers.iter().filter_map(Blocker::pod).collect();
-        if workload.replicas as usize - unwell.len() >= crate::model::raft::quorum(workload.replicas as usize) {
+        if workload.replicas as usize - unwell.len() >= crate::model::server::raft::quorum(workload.replicas as usize) {
             blockers.clear();
         }
     }

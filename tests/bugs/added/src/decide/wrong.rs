@@ -10,11 +10,13 @@ use super::{
 use crate::{
     bugs::{self, Bug},
     model::{
-        action::{Action, ReleaseBy},
-        blocker::Blocker,
-        halt::{Halt, HaltReason},
+        kube::workload::{UpdateStrategy, Workload},
         names::{PodRef, Pool},
-        workload::{UpdateStrategy, Workload},
+        run::{
+            action::{Action, ReleaseBy},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
     },
 };
 

@@ -9,10 +9,12 @@ use crate::{
         world::World,
     },
     model::{
-        action::{Action, ColourPart, MemberChange},
-        blocker::Blocker,
-        blue_green::BlueGreenPhase,
+        blue_green::status::BlueGreenPhase,
         names::PodName,
+        run::{
+            action::{Action, ColourPart, MemberChange},
+            blocker::Blocker,
+        },
     },
 };
 
