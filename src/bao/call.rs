@@ -292,7 +292,7 @@ mod tests {
         }
         assert_eq!(
             refused(500, "leadership lost while committing log"),
-            PortError::no_answer("status 500: leadership lost while committing log")
+            PortError::NoAnswer(Cause::INTERNAL_ERROR.because("status 500: leadership lost while committing log"))
         );
         assert_eq!(
             refused(403, "1 error occurred:\n\t* permission denied\n\n"),

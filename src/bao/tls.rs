@@ -201,7 +201,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     async fn dial_pod(&self, pod: &Pod) -> Result<Connection, PortError> {
         let now = self.clock.monotonic();
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
-            return Err(PortError::no_answer(format!("waiting to reconnect: {why}")));
+            let text = format!("waiting to reconnect: {why}");
+return Err(PortError::NoAnswer(why.cause().because(text)));
         }
         let mut earlier = self.connections.take_dialling(&pod.pod);
         // A lost node must not slow down every observation.

@@ -354,7 +354,7 @@ impl Cluster {
             return format!("{:?}", self.refusal);
         };
         let failed = result.findings.iter().filter(|it| it.verdict.stops());
-        let failed: Vec<_> = failed.map(|it| (&it.id, &it.message)).collect();
+        let failed: Vec<_> = failed.map(|it| (it.id.to_string(), &it.message)).collect();
         format!(
             "{:?} {:?} {failed:?} {:?}",
             self.refusal, result.halt, result.message
