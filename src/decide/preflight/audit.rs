@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, config::for_gap, is_before_point_of_no_return, pending_spec, print_policy};
+use super::{Preflight, config::for_gap, is_before_point_of_no_return, pending_spec, print_policy, is_irreversible};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::may_be_one_way},
@@ -141,11 +141,6 @@ pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
     Some(comparison)
 }
 
-pub(super) fn is_irreversible(preflight: &Preflight<'_>) -> bool {
-    let run = preflight.run;
-    is_before_point_of_no_return(preflight)
-        || may_be_one_way(&preflight.intent.versions, &run.from, &run.target.version)
-}
 
 /// The new devices that a leader would first create when the old version may no longer lead.
 pub(super) fn must_be_tried(

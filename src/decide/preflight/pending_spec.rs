@@ -1,6 +1,6 @@
 //! The changes to the spec that the operator applies after the run, without a trial or a safety gate.
 
-use super::{Preflight, audit, doubt};
+use super::{Preflight, doubt, is_irreversible};
 use crate::{
     decide::facts::downtime,
     model::check::{CheckId, finding::Finding},
@@ -32,7 +32,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
 /// stops the run, or if the run is unfinished, because that must be able to end.
 pub(super) fn or_refusal(preflight: &Preflight<'_>, usual: Finding) -> Finding {
     let pending = &preflight.survey.pending_spec;
-    let is_fatal = audit::is_irreversible(preflight) || downtime::is_unavoidable(preflight.run);
+    let is_fatal = is_irreversible(preflight) || downtime::is_unavoidable(preflight.run);
     let message = match usual.id {
         _ if usual.verdict.stops() || preflight.resuming => return usual,
         CheckId::ConfigSeal if pending.changes_seal => "spec.unseal names another seal or key, \

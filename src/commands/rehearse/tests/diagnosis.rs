@@ -77,7 +77,7 @@ fn a_command_that_replaces_a_refused_one_keeps_its_protections_but_not_its_conse
         assert_eq!(ended, REFUSED, "{}", cluster.report());
         let error = cluster.refusal.clone().expect("an error");
         let printed = commands(&error.next_steps).next().expect("a command");
-        let expected = format!("{UPGRADE} --snapshot r.snap --verify COMMAND --dry-run");
+        let expected = format!("{UPGRADE} --dry-run --snapshot r.snap --verify COMMAND");
         assert_eq!(printed.to_string(), expected);
         let pasted = expected.replace("COMMAND", "true");
         assert_eq!(cluster.paste(&pasted), DONE, "{}", cluster.report());
