@@ -18,7 +18,7 @@ use crate::{
         wire::{LoginBody, LookupBody, clean},
     },
     input,
-    model::{kube::workload::Pod, server::login_failure::LoginFailure},
+    model::{kubernetes::workload::Pod, server::login_failure::LoginFailure},
     ports::{Clock, PortError},
 };
 

@@ -19,7 +19,7 @@ use super::{
 use crate::{
     model::{
         config::server_config::Plugin,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         repair::MountIds,
         server::backends::{Backend, Backends, MountState, NamespaceSeal},
     },

@@ -12,7 +12,7 @@ use crate::{
         transport::{Chunks, Transport},
         wire::{Envelope, Errors, clean, parse},
     },
-    model::{explanation::Cause, kube::workload::Pod},
+    model::{explanation::Cause, kubernetes::workload::Pod},
     ports::PortError,
 };
 
@@ -292,7 +292,9 @@ mod tests {
         }
         assert_eq!(
             refused(500, "leadership lost while committing log"),
-            PortError::NoAnswer(Cause::INTERNAL_ERROR.because("status 500: leadership lost while committing log"))
+            PortError::NoAnswer(
+                Cause::INTERNAL_ERROR.because("status 500: leadership lost while committing log")
+            )
         );
         assert_eq!(
             refused(403, "1 error occurred:\n\t* permission denied\n\n"),

@@ -26,7 +26,7 @@ use crate::{
     model::{
         config::server_config::SealStatus,
         fact::Fact,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         run::record::SnapshotRecord,
         server::{

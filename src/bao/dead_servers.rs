@@ -10,7 +10,9 @@ use super::{
     transport::Transport,
 };
 use crate::{
-    model::{kube::workload::Pod, rights::AUTOPILOT_CONFIGURATION, server::dead_servers::Cleanup},
+    model::{
+        kubernetes::workload::Pod, rights::AUTOPILOT_CONFIGURATION, server::dead_servers::Cleanup,
+    },
     ports::{Clock, PortError},
 };
 

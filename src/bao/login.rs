@@ -13,7 +13,7 @@ use crate::{
         wire::{AuthBody, Errors, LoginBody, parse},
     },
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         server::login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
     },
     ports::PortError,

@@ -10,7 +10,7 @@ use crate::{
         rights::name_missing_rule,
         transport::Transport,
     },
-    model::{kube::workload::Pod, names::PodName},
+    model::{kubernetes::workload::Pod, names::PodName},
     ports::{Clock, PortError},
 };
 

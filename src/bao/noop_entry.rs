@@ -10,7 +10,7 @@ use crate::{
         client::{AUTOPILOT, BaoClient},
         transport::Transport,
     },
-    model::kube::workload::Pod,
+    model::kubernetes::workload::Pod,
     ports::{Clock, PortError},
 };
 

@@ -18,7 +18,7 @@ use crate::{
         config::seal_service::{self, SealTest},
         evidence::SealReport,
         explanation::Explanation,
-        kube::{
+        kubernetes::{
             probe::{Probe, Target},
             workload::Pod,
         },

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         repair::{Marker, MountIds, Repair, SealKey},
     },
     ports::{

@@ -15,7 +15,7 @@ use crate::{
         wire::clean,
     },
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         rights::{CAPABILITIES_SELF, line},
     },
     ports::{Clock, PortError},

@@ -12,7 +12,7 @@ use super::{
 use crate::{
     model::{
         config::audit_device::AuditDevice,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         server::reviewer_token::{Authority, ReviewerToken},
     },
     ports::{Clock, PortError},

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     model::{
-        kube::{probe::Probe, workload::Pod},
+        kubernetes::{probe::Probe, workload::Pod},
         repair::Contents,
         server::node::NodeView,
         trial::Skeleton,

@@ -13,7 +13,7 @@ use super::{
     wire::clean,
 };
 use crate::{
-    model::kube::workload::Pod,
+    model::kubernetes::workload::Pod,
     ports::{BaoNodes as _, Clock, PortError},
 };
 

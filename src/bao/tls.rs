@@ -34,7 +34,7 @@ use crate::{
     },
     model::{
         explanation::Cause,
-        kube::{
+        kubernetes::{
             endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
             workload::Pod,
         },
@@ -202,7 +202,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         let now = self.clock.monotonic();
         if let Some(why) = self.connections.reason_not_to_dial(&pod.pod, now) {
             let text = format!("waiting to reconnect: {why}");
-return Err(PortError::NoAnswer(why.cause().because(text)));
+            return Err(PortError::NoAnswer(why.cause().because(text)));
         }
         let mut earlier = self.connections.take_dialling(&pod.pod);
         // A lost node must not slow down every observation.

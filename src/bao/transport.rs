@@ -8,7 +8,7 @@ use hyper::body::Bytes;
 use rustls_pki_types::CertificateDer;
 
 use crate::{
-    model::{kube::workload::Pod, names::PodName, server::certificate::ServerCertificate},
+    model::{kubernetes::workload::Pod, names::PodName, server::certificate::ServerCertificate},
     ports::PortError,
 };
 

@@ -22,7 +22,7 @@ use crate::{
         cluster::Cluster,
         config::setting::ConfigSources,
         exit_code::ExitCode,
-        kube::chart_hold::ChartHold,
+        kubernetes::chart_hold::ChartHold,
         names::{ClusterRef, Pool, is_name},
         platform::ApiGroup,
         rights::{

@@ -28,7 +28,7 @@ use crate::{
         cluster::Cluster,
         config::{seal_service::SealTest, server_config::Server},
         fact::Fact,
-        kube::{probe::Probe, workload::Pod},
+        kubernetes::{probe::Probe, workload::Pod},
         names::{PodName, Pool},
         observation::Observation,
         run::plan::PlanStep,

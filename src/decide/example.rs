@@ -15,7 +15,7 @@ use super::{
 use crate::model::{
     cluster::{Cluster, OperationLock, UpgradeStatus},
     fact::Fact,
-    kube::workload::{Pod, UpdateStrategy, Workload},
+    kubernetes::workload::{Pod, UpdateStrategy, Workload},
     names::{PodName, ResourceVersion},
     observation::Observation,
     run::{
@@ -94,7 +94,7 @@ impl Example {
                     max_unavailable_above_one: false,
                 },
                 ordered_ready: true,
-                retention: crate::model::kube::retention::ClaimRetention::default(),
+                retention: crate::model::kubernetes::retention::ClaimRetention::default(),
                 image: Some(image(version)),
                 current_revision: format!("prod-{version}"),
                 update_revision: format!("prod-{version}"),

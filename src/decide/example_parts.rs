@@ -12,7 +12,7 @@ use crate::model::{
     },
     cluster::{Cluster, ClusterSpec, ClusterStatus, Condition, OwnershipMarks},
     fact::Fact,
-    kube::workload::{ContainerState, Labels, Pod},
+    kubernetes::workload::{ContainerState, Labels, Pod},
     names::{ClusterRef, PodName, PodRef, ResourceVersion},
     observation::Observation,
     run::record::PinnedTarget,

@@ -16,7 +16,7 @@ use crate::model::{
     exit_code::ExitCode,
     fact::Fact,
     fleet::ClusterId,
-    kube::workload::{ContainerState, Pod},
+    kubernetes::workload::{ContainerState, Pod},
     observation::Observation,
     server::node::NodeView,
     version::Version,

@@ -17,7 +17,7 @@ use crate::{
         check::waiver::Waiver,
         cluster::Cluster,
         fact::Fact,
-        kube::workload::{Pod, UpdateStrategy},
+        kubernetes::workload::{Pod, UpdateStrategy},
         observation::Observation,
         run::{record::RunRecord, run_kind::RunKind},
     },

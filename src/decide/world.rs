@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::observed::history::History;
 use crate::model::{
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     names::PodName,
     observation::Observation,
     run::{intent::DriverChange, record::RunRecord},

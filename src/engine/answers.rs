@@ -10,7 +10,7 @@ use futures::{
 
 use crate::{
     model::{
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         names::PodName,
         server::node::NodeView,
     },

@@ -8,7 +8,7 @@ use crate::{
         },
         cluster::Cluster,
         fact::Fact,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::Pool,
     },
     ports::{BaoNodes, Clock, Colours, Freshness, PortError, Workloads},

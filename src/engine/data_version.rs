@@ -8,7 +8,7 @@ use crate::{
     decide::facts::storage_advice,
     model::{
         config::{server_config::Server, store::Store},
-        kube::workload::{ContainerState, Pod, Workload},
+        kubernetes::workload::{ContainerState, Pod, Workload},
         names::PodName,
         observation::Observation,
         repair::{FileOperation, Scan, Volume},

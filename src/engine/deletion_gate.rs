@@ -6,7 +6,7 @@ use std::{cell::Cell, time::Duration};
 use super::{Kube, Ports};
 use crate::{
     decide::safety::pod_deletion::{AgeLimit, ClaimAtRisk, Claims, PodDeletion},
-    model::{kube::claim::MountedClaim, survey::Permission},
+    model::{kubernetes::claim::MountedClaim, survey::Permission},
     ports::{Checkpoints, Clock, PortError, SendBy, Workloads},
 };
 

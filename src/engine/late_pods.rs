@@ -7,7 +7,7 @@ use jiff::Timestamp;
 
 use crate::{
     model::{
-        kube::{
+        kubernetes::{
             warning::Warning,
             workload::{ContainerState, Pod},
         },

@@ -17,7 +17,7 @@ use crate::{
         blue_green::colour_parts::ColourParts,
         explanation::Explanation,
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::{PodName, Pool},
         observation::Observation,
         run::blocker::Blocker,

@@ -13,7 +13,7 @@ use crate::{
     model::{
         advice::evidence_line::EvidenceLine,
         config::destination::Purpose,
-        kube::{
+        kubernetes::{
             probe::Target,
             workload::{ContainerState, Pod},
         },

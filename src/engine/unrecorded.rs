@@ -11,7 +11,7 @@ use crate::{
         cluster::Cluster,
         config::{pending_change::LabelChanges, server_config::Server},
         evidence::VolumeVersion,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodRef,
         run::{
             halt::{Halt, HaltReason},

@@ -19,7 +19,7 @@ use crate::{
         cluster::Cluster,
         config::server_config::{SealStatus, Server},
         fact::Fact,
-        kube::{
+        kubernetes::{
             budget::DisruptionBudget,
             claim::MountedClaim,
             kube_node::KubeNode,

@@ -30,7 +30,7 @@ use crate::{
     model::{
         chart::Chart,
         cluster::{Cluster, ImageFailurePolicy},
-        kube::{chart_hold::ChartHold, endpoint::Endpoints},
+        kubernetes::{chart_hold::ChartHold, endpoint::Endpoints},
         names::ClusterRef,
         platform::{ApiGroup, OperatorProfile, Platform},
     },

@@ -12,7 +12,7 @@ use crate::model::{
     explanation::Explanation,
     fact::Fact,
     inventory::Inventory,
-    kube::{
+    kubernetes::{
         chart_hold::ChartHold, claim::MountedClaim, kube_node::Nodes, service::Service,
         template_revision::TemplateRevision, warning::Warning,
     },

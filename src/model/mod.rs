@@ -16,7 +16,7 @@ pub mod fact;
 pub mod fleet;
 pub mod image;
 pub(crate) mod inventory;
-pub mod kube;
+pub mod kubernetes;
 pub(crate) mod log_cause;
 pub mod names;
 pub mod observation;

@@ -8,7 +8,7 @@ use crate::model::{
     blue_green::{colour_parts::ColourParts, hook::HookJob, revision::Revision},
     cluster::Cluster,
     fact::Fact,
-    kube::{
+    kubernetes::{
         budget::DisruptionBudget,
         workload::{Pod, Workload},
     },

@@ -8,7 +8,7 @@ use crate::model::{
     config::{audit_device::AuditDevice, pending_spec::PendingSpec, server_config::Server},
     evidence::{Evidence, unread},
     fact::Fact,
-    kube::{claim::MountedClaim, kube_node::KubeNode, replacement::Replacement, room::Room},
+    kubernetes::{claim::MountedClaim, kube_node::KubeNode, replacement::Replacement, room::Room},
     names::PodName,
     observation::Observation,
     run::action::Action,

@@ -7,7 +7,7 @@ use crate::model::{
         change::{Aspect, Change},
         destination::Destination,
     },
-    kube::probe::Probe,
+    kubernetes::probe::Probe,
     names::{ClusterRef, PodName},
     survey::Permission,
     version::Version,

@@ -12,7 +12,7 @@ use crate::model::{
         status::{BlueGreenStatus, PromotionHook},
     },
     cluster::Cluster,
-    kube::{room::Room, volume::Volume, workload::Workload},
+    kubernetes::{room::Room, volume::Volume, workload::Workload},
     names::PodName,
 };
 

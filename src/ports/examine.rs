@@ -2,7 +2,7 @@
 
 use super::PortError;
 use crate::model::{
-    kube::{
+    kubernetes::{
         chart_hold::ChartHold,
         kube_node::{KubeNode, Nodes},
     },

@@ -37,7 +37,7 @@ use crate::model::{
     cluster::Cluster,
     config::server_config::Server,
     fact::Fact,
-    kube::{
+    kubernetes::{
         budget::DisruptionBudget,
         claim::MountedClaim,
         kube_node::KubeNode,

@@ -6,7 +6,7 @@ use super::PortError;
 use crate::model::{
     config::server_config::SealStatus,
     fact::Fact,
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     names::PodName,
     run::record::SnapshotRecord,
     server::{

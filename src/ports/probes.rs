@@ -4,7 +4,7 @@ use super::PortError;
 use crate::model::{
     config::seal_service::SealTest,
     evidence::SealReport,
-    kube::{probe::Probe, workload::Pod},
+    kubernetes::{probe::Probe, workload::Pod},
     repair::Marker,
     server::backends::{MountState, NamespaceSeal},
 };

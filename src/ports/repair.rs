@@ -9,7 +9,7 @@ use crate::model::{
     config::server_config::Server,
     fact::Fact,
     inventory::{Inventory, PersistentVolume, Supply},
-    kube::{
+    kubernetes::{
         template_revision::TemplateRevision,
         workload::{Pod, Workload},
     },

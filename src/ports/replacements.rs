@@ -9,7 +9,7 @@ use crate::model::{
         pending_change::Difference,
         server_config::Server,
     },
-    kube::{probe::Probe, replacement::Replacement, workload::Workload},
+    kubernetes::{probe::Probe, replacement::Replacement, workload::Workload},
     names::PodName,
 };
 

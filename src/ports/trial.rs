@@ -3,7 +3,7 @@
 use super::{PortError, repair::TemporaryRoot};
 use crate::model::{
     config::destination::Address,
-    kube::{
+    kubernetes::{
         probe::{Probe, ProbeRun},
         workload::Pod,
     },

@@ -10,7 +10,7 @@ use jiff::Timestamp;
 use super::{answer::Answer, network::Reply, world::Shared};
 use crate::{
     bao::{Chunks, Transport},
-    model::{kube::workload::Pod, names::PodName, server::certificate::ServerCertificate},
+    model::{kubernetes::workload::Pod, names::PodName, server::certificate::ServerCertificate},
     ports::PortError,
 };
 

@@ -14,7 +14,9 @@ use super::{
     strategy::{Gate, Strategy},
     token::TokenKind,
 };
-use crate::model::{check::waiver::Waiver, kube::retention::ClaimRetention, version::Version};
+use crate::model::{
+    check::waiver::Waiver, kubernetes::retention::ClaimRetention, version::Version,
+};
 
 /// The cluster, upgrade and faults that a rehearsal simulates.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -7,7 +7,7 @@ use baoctl::{
     decide::{Decision, observed::history::History},
     model::{
         fact::Fact,
-        kube::workload::{Pod, UpdateStrategy},
+        kubernetes::workload::{Pod, UpdateStrategy},
         names::Pool,
         observation::Observation,
         run::{

@@ -21,7 +21,7 @@ use baoctl::{
             UpgradeStatus,
         },
         fact::Fact,
-        kube::workload::{ContainerState, Pod as PodView, UpdateStrategy, Workload},
+        kubernetes::workload::{ContainerState, Pod as PodView, UpdateStrategy, Workload},
         names::{ClusterRef, PodName, PodRef, Pool, ResourceVersion},
         observation::Observation,
         run::{
@@ -113,7 +113,7 @@ impl Fixed {
                 replicas: u32::from(n),
                 strategy: UpdateStrategy::OnDelete,
                 ordered_ready: true,
-                retention: baoctl::model::kube::retention::ClaimRetention::default(),
+                retention: baoctl::model::kubernetes::retention::ClaimRetention::default(),
                 image: None,
                 template_by: None,
                 is_managed_by_baoctl: false,

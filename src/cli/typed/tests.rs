@@ -71,7 +71,9 @@ fn example(base: &str, argument: &Arg) -> (String, String) {
     let choices = choices.iter().rev().map(PossibleValue::get_name);
     let values = [
         "77s",
-        "2.7.1", "2.7", "ops/bao",
+        "2.7.1",
+        "2.7",
+        "ops/bao",
         "file:/data",
         "a=b",
         "77",

@@ -21,7 +21,7 @@ use crate::{
     model::{
         cluster::Cluster,
         exit_code::ExitCode,
-        kube::{
+        kubernetes::{
             endpoint::{Endpoint, Endpoints, Route},
             workload::Pod,
         },

@@ -45,7 +45,7 @@ use crate::{
         check::missing_flag::MissingFlag,
         cluster::Cluster,
         exit_code::ExitCode,
-        kube::{
+        kubernetes::{
             endpoint::{Caller, DEFAULT_PORT, Endpoints, Route},
             workload::Pod,
         },

@@ -23,7 +23,7 @@ use crate::{
         check::missing_flag::MissingFlag,
         cluster::Cluster,
         exit_code::ExitCode,
-        kube::{endpoint::Caller, runner::Runner},
+        kubernetes::{endpoint::Caller, runner::Runner},
         names::Pool,
         platform::ApiGroup,
         rights::ClusterKind,

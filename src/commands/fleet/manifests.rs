@@ -34,7 +34,7 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         fleet::{Credential, FleetStrategy},
-        kube::chart_hold::ChartHold,
+        kubernetes::chart_hold::ChartHold,
         names::is_name,
         rights::{ClusterKind, Grants, Purpose, ReplaceableStorage, Role, Rule, Subject},
         version_data::VersionData,

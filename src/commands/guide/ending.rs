@@ -12,7 +12,7 @@ use crate::{
         check::{missing_flag::MissingFlag, one_way_limit::OneWayLimit},
         exit_code::ExitCode,
         fact::Fact,
-        kube::chart_hold::{ALL_PODS, ChartHold},
+        kubernetes::chart_hold::{ALL_PODS, ChartHold},
         run::pause::PauseRequest,
         version::Version,
     },

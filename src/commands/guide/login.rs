@@ -21,7 +21,7 @@ use crate::{
         check::missing_flag::MissingFlag,
         exit_code::ExitCode,
         fleet::FleetStrategy,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         rights::{Purpose, policy_json, policy_needs},
     },
     ports::{Clock as _, Freshness, PortError, within, within_or},

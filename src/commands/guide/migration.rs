@@ -25,7 +25,7 @@ use crate::{
         advice::command::Command,
         config::store::{Store, StoreKind},
         exit_code::ExitCode,
-        kube::chart_hold::switch_to_on_delete,
+        kubernetes::chart_hold::switch_to_on_delete,
         repair::Goal,
     },
     ports::repair::RepairKube as _,

@@ -18,7 +18,7 @@ use crate::{
         config::server_config::Server,
         exit_code::ExitCode,
         image,
-        kube::chart_hold::ChartHold,
+        kubernetes::chart_hold::ChartHold,
         observation::Observation,
         run::pause::PauseRequest,
         version::Version,

@@ -9,7 +9,7 @@ use crate::{
     engine::{self, examine::Occasion},
     error::Error,
     model::{
-        assessment::Problem, exit_code::ExitCode, kube::chart_hold::ALL_PODS,
+        assessment::Problem, exit_code::ExitCode, kubernetes::chart_hold::ALL_PODS,
         run::pause::PauseRequest,
     },
     ports::{Clock as _, Freshness},

@@ -10,7 +10,7 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         fact::Fact,
-        kube::{
+        kubernetes::{
             chart_hold::{ALL_PODS, ChartHold, print_role},
             workload::Workload,
         },

@@ -30,7 +30,7 @@ use crate::{
         cluster::Cluster,
         exit_code::ExitCode,
         fact::Fact,
-        kube::chart_hold::ChartHold,
+        kubernetes::chart_hold::ChartHold,
         repair::Repair,
         run::{intent::DriverChange, pause::PauseRequest},
     },

@@ -33,7 +33,7 @@ use crate::{
         },
         config::change::Aspect,
         fact::Fact,
-        kube::{probe::Target, replacement::Replacement, workload::Workload},
+        kubernetes::{probe::Target, replacement::Replacement, workload::Workload},
         observation::Observation,
         run::record::RunRecord,
         survey::Survey,

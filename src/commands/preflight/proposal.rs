@@ -22,7 +22,7 @@ use crate::{
     k8s::{Comparing, Manifests, RenderedObjects},
     model::{
         config::pending_change::Pending, exit_code::ExitCode, fact::Fact, image,
-        kube::workload::Workload, names::Pool, observation::Observation, survey::Survey,
+        kubernetes::workload::Workload, names::Pool, observation::Observation, survey::Survey,
         version::Version,
     },
     ports::{Clock, Freshness, Inspection, of_requests, within},

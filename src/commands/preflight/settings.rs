@@ -7,7 +7,7 @@ use crate::{
     model::{
         config::audit_device::AuditDevice,
         fact::Fact,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         observation::Observation,
         server::{
             backends::Backends,

@@ -15,7 +15,7 @@ use crate::{
         assessment::ProblemId,
         check::missing_flag::MissingFlag,
         exit_code::ExitCode,
-        kube::chart_hold::ChartHold,
+        kubernetes::chart_hold::ChartHold,
         repair::{Goal, Method, Repair},
         run::halt::HaltReason,
         server::node::NodeView,

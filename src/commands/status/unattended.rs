@@ -8,7 +8,7 @@ use crate::{
         advice::next_step::NextStep,
         assessment::Problem,
         exit_code::ExitCode,
-        kube::runner::{Runner, Timer},
+        kubernetes::runner::{Runner, Timer},
         run::last_result::StoredResult,
     },
     ports::{Clock, of_requests, within, within_or},

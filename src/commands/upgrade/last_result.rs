@@ -21,7 +21,7 @@ use crate::{
         },
         check::missing_flag::MissingFlag,
         exit_code::ExitCode,
-        kube::runner::SEE_STATUS,
+        kubernetes::runner::SEE_STATUS,
         names::ClusterRef,
         run::{
             halt::HaltReason,

@@ -26,7 +26,7 @@ use crate::{
     model::{
         cluster::Cluster,
         exit_code::ExitCode,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         observation::Observation,
         run::{halt::HaltReason, pause::PauseRequest, record::RunRecord},

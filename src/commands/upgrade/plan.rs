@@ -19,7 +19,7 @@ use crate::{
         check::finding::Finding,
         config::server_config::ConfigChange,
         exit_code::ExitCode,
-        kube::replacement::Replacement,
+        kubernetes::replacement::Replacement,
         run::{
             intent::DriverChange,
             plan::{Plan, PlanStep},

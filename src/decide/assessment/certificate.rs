@@ -6,7 +6,7 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodName,
         server::{connection_failure::ConnectionFailure, node::NodeView},
     },

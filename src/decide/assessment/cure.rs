@@ -14,7 +14,7 @@ use crate::{
             server_config::{SHAMIR, Server},
             setting::SealSecret,
         },
-        kube::{
+        kubernetes::{
             chart_hold::ALL_PODS,
             workload::{Pod, Workload},
         },

@@ -11,7 +11,7 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         assessment::{Problem, ProblemId},
-        kube::workload::{Disruption, Pod},
+        kubernetes::workload::{Disruption, Pod},
         names::PodName,
     },
 };

@@ -47,7 +47,7 @@ use crate::model::{
     assessment::{Assessment, Problem, ProblemId, Role, Server},
     cluster_health::ClusterHealth,
     evidence::Evidence,
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     names::PodName,
     observation::Observation,
     server::{backends::NamespaceSeal, node::NodeView, raft::Membership},

@@ -5,7 +5,7 @@ use crate::model::{
     config::pending_change::{Doubt, Pending, PendingChange, TemplateDifference},
     evidence::Evidence,
     image,
-    kube::workload::{Pod, Workload},
+    kubernetes::workload::{Pod, Workload},
     names::PodName,
     observation::Observation,
 };

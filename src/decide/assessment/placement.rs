@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{clusters::joined, servers::Context};
 use crate::model::{
     assessment::{NodeShortage, ProblemId, Role, Server},
-    kube::kube_node::KubeNode,
+    kubernetes::kube_node::KubeNode,
     names::PodName,
     server::raft::quorum,
 };

@@ -13,7 +13,7 @@ use crate::{
         assessment::{Assessment, Problem, ProblemId},
         evidence::TestRead,
         explanation::Cause,
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         log_cause::LogCause,
         names::PodName,
     },

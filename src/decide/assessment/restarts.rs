@@ -12,7 +12,7 @@ use crate::{
         assessment::{Problem, ProblemId, Severity},
         cluster_health::ClusterHealth,
         fact::Fact,
-        kube::{
+        kubernetes::{
             warning::Warning,
             workload::{LastExit, Pod},
         },

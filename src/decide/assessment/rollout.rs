@@ -7,7 +7,7 @@ use crate::{
         assessment::{Problem, ProblemId},
         cluster::Cluster,
         fact::Fact,
-        kube::{
+        kubernetes::{
             chart_hold::{ALL_PODS, ChartHold, switch_to_on_delete},
             workload::Workload,
         },

@@ -11,7 +11,7 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         assessment::{Assessment, Problem, ProblemId},
-        kube::{
+        kubernetes::{
             service::{ACTIVE_LABEL, Service},
             workload::{ContainerState, Pod},
         },

@@ -6,7 +6,7 @@ use crate::decide::facts::out_of_service;
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
     assessment::{Problem, ProblemId},
-    kube::{
+    kubernetes::{
         runner::{Exit, Job, JobEnd, JobKind, PodState, Runner, Timer},
         warning::Warning,
     },
@@ -218,7 +218,7 @@ fn failed_silently(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{exit_code::ExitCode, kube::runner::JobPod};
+    use crate::model::{exit_code::ExitCode, kubernetes::runner::JobPod};
 
     fn at(second: i64) -> Timestamp {
         Timestamp::from_second(second).expect("a time")

@@ -20,7 +20,7 @@ use crate::{
         assessment::{Problem, ProblemId},
         evidence::{Evidence, TestRead},
         fact::Fact,
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         log_cause::LogCause,
         names::{PodName, Pool},
         observation::Observation,

@@ -11,7 +11,7 @@ use crate::{
         config::server_config::Server,
         evidence::Evidence,
         fact::Fact,
-        kube::chart_hold::ALL_PODS,
+        kubernetes::chart_hold::ALL_PODS,
         observation::Observation,
     },
 };

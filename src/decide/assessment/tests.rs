@@ -22,7 +22,7 @@ use crate::{
         exit_code::ExitCode,
         explanation::Cause,
         fact::Fact,
-        kube::workload::ContainerState,
+        kubernetes::workload::ContainerState,
         run::{halt::HaltReason, intent::Order},
         server::{
             connection_failure::ConnectionFailure,
@@ -690,7 +690,7 @@ fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
         [(0, &[][..], &["OnDelete"][..]), (1000, &["OnDelete"], &[])]
     {
         case.world.voters_mut().strategy =
-            crate::model::kube::workload::UpdateStrategy::RollingUpdate {
+            crate::model::kubernetes::workload::UpdateStrategy::RollingUpdate {
                 partition,
                 max_unavailable_above_one: false,
             };

@@ -13,7 +13,7 @@ use crate::{
         assessment::{NewerLeader, Problem, ProblemId},
         cluster::Cluster,
         image::{repository, tag},
-        kube::{
+        kubernetes::{
             chart_hold::switch_to_on_delete,
             workload::{Pod, Workload},
         },

@@ -6,7 +6,7 @@ use super::servers::Context;
 use crate::{
     decide::facts::{pod_failure, pod_state, server_log},
     model::{
-        advice::evidence_line::EvidenceLine, kube::warning::Warning, names::PodName,
+        advice::evidence_line::EvidenceLine, kubernetes::warning::Warning, names::PodName,
         server::node::NodeView,
     },
 };

@@ -19,7 +19,7 @@ use crate::{
             status::{BlueGreenPhase, BlueGreenStatus},
         },
         cluster::Cluster,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         run::{
             action::{Action, ColourPart, MemberChange},
             blocker::Blocker,

@@ -9,7 +9,7 @@ use crate::{
     decide::{Decision, facts::pod_failure, safety::gates, steps::next_pod, world::World},
     model::{
         blue_green::status::BlueGreenStatus,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::Pool,
         run::{action::Action, blocker::Blocker},
     },

@@ -3,7 +3,7 @@
 
 use crate::model::{
     cluster::Cluster,
-    kube::volume::Volume,
+    kubernetes::volume::Volume,
     run::{
         action::{Action, ColourPart},
         blocker::Blocker,

@@ -3,7 +3,7 @@
 
 use crate::model::{
     blue_green::status::{BlueGreenPhase, BlueGreenStatus},
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     run::action::Action,
 };
 

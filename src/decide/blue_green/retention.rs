@@ -13,7 +13,7 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         blue_green::blue_green_run::BlueGreenRun,
-        kube::{volume::Volume, workload::Workload},
+        kubernetes::{volume::Volume, workload::Workload},
         names::ClusterRef,
         observation::Observation,
         run::{action::Action, blocker::Blocker, record::RunRecord},

@@ -13,7 +13,7 @@ use crate::{
         },
         cluster::Cluster,
         fact::Fact,
-        kube::{
+        kubernetes::{
             volume::Volume,
             workload::{Pod, Workload},
         },

@@ -21,7 +21,7 @@ use crate::{
         blue_green::hook::HookJob,
         check::CheckId,
         fact::Fact,
-        kube::chart_hold::switch_to_on_delete,
+        kubernetes::chart_hold::switch_to_on_delete,
         names::{ClusterRef, PodName},
         observation::Observation,
         run::{

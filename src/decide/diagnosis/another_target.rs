@@ -207,7 +207,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::{Example, image},
-        model::{kube::workload::ContainerState, run::intent::Order},
+        model::{kubernetes::workload::ContainerState, run::intent::Order},
     };
 
     #[test]

@@ -82,7 +82,7 @@ fn without_vote(observed: &Observation) -> impl Iterator<Item = PodName> {
 mod tests {
     use crate::{
         decide::example::Example,
-        model::{fact::Fact, kube::workload::ContainerState},
+        model::{fact::Fact, kubernetes::workload::ContainerState},
     };
 
     use super::*;

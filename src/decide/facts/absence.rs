@@ -1,7 +1,7 @@
 //! Short phrases that explain why a pod's server is unavailable.
 
 use crate::model::{
-    kube::workload::Pod, names::PodName, observation::Observation, server::node::Health,
+    kubernetes::workload::Pod, names::PodName, observation::Observation, server::node::Health,
 };
 
 use super::pod_state;

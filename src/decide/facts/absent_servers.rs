@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
     inventory::Inventory,
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     names::PodName,
     observation::Observation,
     server::raft::{Membership, Peer},

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::leadership;
 use crate::model::{
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     names::PodName,
     observation::Observation,
     server::{node::NodeView, raft::quorum},

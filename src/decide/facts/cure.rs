@@ -13,7 +13,7 @@ use super::{
 use crate::model::{
     config::{server_config::Server, setting::SealSecret},
     fact::Fact,
-    kube::{
+    kubernetes::{
         template_revision::TemplateRevision,
         workload::{ContainerState, Pod, Workload},
     },

@@ -4,7 +4,7 @@
 use super::{cure, image_version, leadership, server_log, versions::is_one_way};
 use crate::model::{
     evidence::{Evidence, VolumeVersion},
-    kube::{template_revision::TemplateRevision, workload::Pod},
+    kubernetes::{template_revision::TemplateRevision, workload::Pod},
     names::PodName,
     observation::Observation,
     run::record::RunRecord,

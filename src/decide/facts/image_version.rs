@@ -2,7 +2,7 @@
 
 use crate::model::{
     image::{repository, tag},
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     observation::Observation,
     server::node::NodeView,
     version::Version,

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 
 use super::{members, start_steps_done};
 use crate::model::{
-    kube::workload::{ContainerState, Pod, Workload},
+    kubernetes::workload::{ContainerState, Pod, Workload},
     names::PodName,
     observation::Observation,
     run::blocker::Blocker,

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
     fact::Fact,
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     names::PodName,
     observation::Observation,
     server::raft::{Membership, Peer},

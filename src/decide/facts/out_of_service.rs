@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
     inventory::{Inventory, Reach},
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     names::PodName,
     observation::Observation,
 };

@@ -12,7 +12,7 @@ use crate::model::{
         },
         setting::ChartCopy,
     },
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     names::{ClusterRef, PodName, PodRef},
     observation::Observation,
     run::record::RunRecord,

@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 
 use super::leadership;
 use crate::model::{
-    kube::{
+    kubernetes::{
         other_container::OtherContainer,
         warning::Warning,
         workload::{ContainerState, Pod},
@@ -291,7 +291,7 @@ pub(crate) fn is_current(warning: &Warning, pod: &Pod) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{decide::example::Example, model::kube::other_container::ContainerKind};
+    use crate::{decide::example::Example, model::kubernetes::other_container::ContainerKind};
 
     /// A pod that is not Ready and has the given container state.
     fn not_ready(container: ContainerState) -> Pod {

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use crate::model::{
-    kube::workload::{ContainerState, Pod},
+    kubernetes::workload::{ContainerState, Pod},
     run::blocker::Blocker,
 };
 
@@ -124,7 +124,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::kube::{
+        model::kubernetes::{
             other_container::{ContainerKind, OtherContainer},
             warning::Warning,
             workload::Disruption,

@@ -4,7 +4,7 @@ use super::versions::is;
 use crate::model::{
     cluster::Cluster,
     fact::Fact,
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     observation::Observation,
     run::record::{RunRecord, TemplateImage},
 };

@@ -11,7 +11,7 @@ use crate::model::{
         storage::{Backing, Mount, innermost},
         store::{Store, StoreKind},
     },
-    kube::chart_hold::switch_to_on_delete,
+    kubernetes::chart_hold::switch_to_on_delete,
     observation::Observation,
     repair::{FoundStore, Goal, Volume},
     server::node::NodeView,

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 
 use crate::model::{
-    kube::{
+    kubernetes::{
         service::ACTIVE_LABEL,
         workload::{ContainerState, Pod},
     },

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use crate::{
     decide::facts::pod_failure::{self, Class},
-    model::kube::workload::Pod,
+    model::kubernetes::workload::Pod,
 };
 
 /// For each failing pod, by UID: the failure class and when that failure began.

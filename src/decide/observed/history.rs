@@ -16,7 +16,7 @@ use crate::{
     decide::facts::{leadership, limits::STEP_DOWN_FORGOTTEN},
     model::{
         fact::Fact,
-        kube::service::Service,
+        kubernetes::service::Service,
         names::{PodName, PodRef, Pool},
         observation::Observation,
         run::{action::Action, blocker::Blocker, record::RunRecord},

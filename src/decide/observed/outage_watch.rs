@@ -9,7 +9,7 @@ use crate::{
         server_log::{self, Logged},
     },
     model::{
-        kube::workload::Pod, log_cause::LogCause, names::PodRef, observation::Observation,
+        kubernetes::workload::Pod, log_cause::LogCause, names::PodRef, observation::Observation,
         server::node::NodeView,
     },
 };

@@ -11,7 +11,7 @@ use crate::{
     model::{
         cluster::Cluster,
         image::repository,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         names::Pool,
         run::{action::Action, blocker::Blocker, record::RunRecord},
         version::Version,

@@ -13,7 +13,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        kube::workload::{Pod, UpdateStrategy},
+        kubernetes::workload::{Pod, UpdateStrategy},
         names::Pool,
         observation::Observation,
         run::{

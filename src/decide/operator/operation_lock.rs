@@ -15,7 +15,7 @@ use crate::{
     model::{
         cluster::{Cluster, OperationLock},
         fact::Fact,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         names::Pool,
         run::{
             action::{Action, Hold},

@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         cluster::Cluster,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::Pool,
         run::{action::Action, blocker::Blocker, record::RunRecord},
         version::Version,

@@ -17,7 +17,7 @@ use crate::{
         check::{CheckId, waiver::Waiver},
         cluster::{Cluster, ImageFailurePolicy},
         fact::Fact,
-        kube::workload::{UpdateStrategy, Workload},
+        kubernetes::workload::{UpdateStrategy, Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
         platform::Platform,

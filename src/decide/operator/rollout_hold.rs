@@ -27,7 +27,7 @@ use crate::{
         world::World,
     },
     model::{
-        kube::workload::{Pod, UpdateStrategy, Workload},
+        kubernetes::workload::{Pod, UpdateStrategy, Workload},
         names::Pool,
         run::{
             action::{Action, Hold},

@@ -10,7 +10,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        kube::workload::{UpdateStrategy, Workload},
+        kubernetes::workload::{UpdateStrategy, Workload},
         names::{PodName, Pool},
         run::{
             action::{Action, Hold},

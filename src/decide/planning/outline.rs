@@ -20,7 +20,7 @@ use crate::{
     model::{
         cluster::Cluster,
         config::server_config::changes,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::{ClusterRef, PodName, Pool},
         observation::Observation,
         run::{

@@ -16,7 +16,7 @@ use crate::{
             hook::HookJob,
             status::PromotionHook,
         },
-        kube::{volume::Volume, workload::Workload},
+        kubernetes::{volume::Volume, workload::Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
         run::{

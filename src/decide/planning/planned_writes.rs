@@ -15,7 +15,7 @@ use crate::{
             status::{BlueGreenPhase, BlueGreenStatus},
         },
         cluster::Cluster,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::Pool,
         observation::Observation,
         run::{

@@ -3,7 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, config::for_gap, is_before_point_of_no_return, pending_spec, print_policy, is_irreversible};
+use super::{
+    Preflight, config::for_gap, is_before_point_of_no_return, is_irreversible, pending_spec,
+    print_policy,
+};
 use crate::{
     decide::{
         facts::{downtime, leadership, versions::may_be_one_way},
@@ -140,7 +143,6 @@ pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
     }
     Some(comparison)
 }
-
 
 /// The new devices that a leader would first create when the old version may no longer lead.
 pub(super) fn must_be_tried(

@@ -5,7 +5,7 @@ use crate::model::{
     chart::TemplateOwner,
     check::{CheckId, finding::Finding, waiver::Waiver},
     cluster::Cluster,
-    kube::{
+    kubernetes::{
         chart_hold::{ALL_PODS, ChartHold},
         workload::{Pod, Workload},
     },

@@ -7,7 +7,7 @@ use crate::{
         advice::{command::Command, next_step::NextStep},
         check::{CheckId, finding::Finding, missing_flag::MissingFlag, remark::Remark},
         fact::Fact,
-        kube::budget::DisruptionBudget,
+        kubernetes::budget::DisruptionBudget,
         run::intent::Order,
     },
 };

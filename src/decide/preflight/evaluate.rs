@@ -16,7 +16,7 @@ use crate::model::{
         remark::Remark,
     },
     cluster::Cluster,
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
 };
 
 /// The function of a check, by what it takes for granted.

@@ -7,7 +7,7 @@ use crate::{
     decide::facts::limits::START_TIMEOUT,
     model::{
         check::{one_way_limit::OneWayLimit, waiver::Waiver},
-        kube::endpoint::Caller,
+        kubernetes::endpoint::Caller,
         names::ClusterRef,
         run::intent::{OrderChoice, StepDownVia},
         trial::TrialMode,

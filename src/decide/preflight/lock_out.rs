@@ -4,7 +4,7 @@ use super::{Preflight, doubt};
 use crate::model::{
     check::{CheckId, finding::Finding},
     config::{server_config::Server, setting::Demand},
-    kube::endpoint::Caller,
+    kubernetes::endpoint::Caller,
     version::Version,
 };
 

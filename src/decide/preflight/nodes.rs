@@ -19,7 +19,7 @@ use crate::{
         },
         config::server_config::{SHAMIR, Server},
         fact::Fact,
-        kube::endpoint::Route,
+        kubernetes::endpoint::Route,
         names::{PodName, Pool},
         run::run_kind::TargetSource,
         server::{connection_failure::ConnectionFailure, node::NodeView},
@@ -35,7 +35,7 @@ fn nodes<'a>(preflight: &Preflight<'a>) -> Vec<(PodName, Option<&'a NodeView>)> 
     ]
     .into_iter()
     .flatten()
-    .flat_map(crate::model::kube::workload::Workload::pod_names)
+    .flat_map(crate::model::kubernetes::workload::Workload::pod_names)
     .map(|name| {
         let node = observed.node(&name);
         (name, node)

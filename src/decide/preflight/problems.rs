@@ -16,7 +16,7 @@ use crate::{
             finding::{Finding, Verdict},
             waiver::Waiver,
         },
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         observation::Observation,
     },

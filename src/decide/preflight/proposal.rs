@@ -17,7 +17,7 @@ use crate::{
             server_config::{SHAMIR, Server},
         },
         fact::Fact,
-        kube::service::ACTIVE_LABEL,
+        kubernetes::service::ACTIVE_LABEL,
         names::PodName,
         survey::Survey,
     },

@@ -6,7 +6,7 @@
 
 use crate::model::{
     check::{CheckId, finding::Finding},
-    kube::room::{Limit, Room},
+    kubernetes::room::{Limit, Room},
 };
 
 use super::{Preflight, evaluate_fact};

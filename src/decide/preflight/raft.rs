@@ -12,7 +12,7 @@ use crate::{
             CheckId,
             finding::{Finding, Verdict},
         },
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::PodName,
         observation::Observation,
         run::blocker::Blocker,

@@ -16,7 +16,7 @@ use crate::{
         assessment::Assessment,
         check::{CheckId, Excuse, finding::Finding},
         inventory::Inventory,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodName,
         observation::Observation,
         server::{

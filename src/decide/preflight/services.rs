@@ -10,7 +10,7 @@ use crate::{
         check::{CheckId, finding::Finding},
         config::server_config::Server,
         fact::Fact,
-        kube::service::{ACTIVE_LABEL, Service, TrackedService},
+        kubernetes::service::{ACTIVE_LABEL, Service, TrackedService},
         survey::{Permission, Survey},
     },
 };

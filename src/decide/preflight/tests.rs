@@ -18,7 +18,28 @@ mod workload;
 use super::{Intent, check, evaluate};
 use std::time::Duration;
 
-use crate::{decide::{example::{Example, image, start}, example_parts::certificate, preflight::Preflight}, model::{assessment::Assessment, blue_green::status::{BlueGreenPhase, BlueGreenStatus}, check::{CheckId, Scope, finding::{Finding, Verdict}, waiver::Waiver}, cluster::OperationLock, evidence::Evidence, fact::Fact, kube::{workload::UpdateStrategy, service::Service}, run::{action::Action, record::RunRecord}, survey::{DryRun, Login, Permission, Survey}}};
+use crate::{
+    decide::{
+        example::{Example, image, start},
+        example_parts::certificate,
+        preflight::Preflight,
+    },
+    model::{
+        assessment::Assessment,
+        blue_green::status::{BlueGreenPhase, BlueGreenStatus},
+        check::{
+            CheckId, Scope,
+            finding::{Finding, Verdict},
+            waiver::Waiver,
+        },
+        cluster::OperationLock,
+        evidence::Evidence,
+        fact::Fact,
+        kubernetes::{service::Service, workload::UpdateStrategy},
+        run::{action::Action, record::RunRecord},
+        survey::{DryRun, Login, Permission, Survey},
+    },
+};
 
 /// Modifies the healthy fixture for one test case.
 type Mutation = fn(&mut Healthy);
@@ -76,7 +97,14 @@ impl Healthy {
             config: Fact::Known("seal \"static\" {\n}\nstorage \"raft\" {\n}\n".to_owned()),
             evidence: Evidence {
                 configuration: Fact::Known((0..3).map(configuration::server).collect()),
-                services: Fact::Known(vec![Service { name: "prod".to_owned(), selector: [].into(), headless: true, publishes_not_ready: true, endpoints: Vec::new(), target_ports: [].into() }]),
+                services: Fact::Known(vec![Service {
+                    name: "prod".to_owned(),
+                    selector: [].into(),
+                    headless: true,
+                    publishes_not_ready: true,
+                    endpoints: Vec::new(),
+                    target_ports: [].into(),
+                }]),
                 ..Evidence::unread()
             },
             backends: None,

@@ -13,7 +13,7 @@ use crate::{
             waiver::Waiver,
         },
         fact::Fact,
-        kube::{
+        kubernetes::{
             kube_node::KubeNode,
             workload::{UpdateStrategy, Workload},
         },

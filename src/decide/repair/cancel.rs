@@ -7,7 +7,7 @@ use crate::{
     decide::run_choice::Refusal,
     model::{
         assessment::ProblemId,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodName,
         repair::{Goal, Repair, Request, Restart, Stage, Step},
     },

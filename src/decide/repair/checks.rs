@@ -22,7 +22,7 @@ use crate::{
         },
         fact::Fact,
         image,
-        kube::{
+        kubernetes::{
             chart_hold::{ALL_PODS, switch_to_on_delete},
             workload::{Pod, UpdateStrategy, Workload},
         },

@@ -8,7 +8,7 @@ use crate::{
     decide::facts::pod_failure,
     model::{
         image::is_mirror,
-        kube::{template_revision::TemplateRevision, workload::Workload},
+        kubernetes::{template_revision::TemplateRevision, workload::Workload},
         names::PodName,
     },
 };

@@ -16,7 +16,7 @@ use crate::{
             server_config::Server,
             store::{Store, StoreKind},
         },
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::{ClusterRef, PodName},
         repair::{Goal, Migration, Repair, Request, Stage, Step, Volume},
         version::Version,

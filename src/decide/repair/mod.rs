@@ -61,7 +61,7 @@ use crate::model::{
     config::server_config::{self, Server},
     fact::Fact,
     inventory::Inventory,
-    kube::{
+    kubernetes::{
         template_revision::TemplateRevision,
         workload::{Pod, Workload},
     },

@@ -11,7 +11,7 @@ use crate::{
         config::storage::Backing,
         fact::Fact,
         image::{is_mirror, repository, tag},
-        kube::{
+        kubernetes::{
             chart_hold::ALL_PODS,
             workload::{Pod, UpdateStrategy, Workload},
         },

@@ -5,7 +5,7 @@ use crate::{
     decide::facts::leadership,
     model::{
         assessment::Server,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         server::raft::{Membership, quorum},
     },

@@ -8,7 +8,7 @@ use crate::{
     model::{
         assessment::ProblemId,
         cluster::Cluster,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodName,
         repair::{Goal, Repair, Request, SealKey, Step},
     },

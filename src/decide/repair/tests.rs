@@ -26,7 +26,7 @@ use crate::{
             storage::{Backing, Mount},
         },
         evidence::Evidence,
-        kube::workload::{ContainerState, UpdateStrategy},
+        kubernetes::workload::{ContainerState, UpdateStrategy},
         repair::{
             ClaimState, Contents, Goal, Marker, Method, MountIds, Repair, Request, SealKey,
             Snapshot, SnapshotMember, Step, Usage,

@@ -11,7 +11,7 @@ use crate::{
     },
     model::{
         advice::{command::Command, next_step::NextStep},
-        kube::chart_hold::ALL_PODS,
+        kubernetes::chart_hold::ALL_PODS,
         run::{intent::DriverChange, record::RunRecord},
         server::node::NodeView,
     },

@@ -14,7 +14,7 @@ use crate::{
         advice::command::Command,
         config::pending_change::PendingChange,
         evidence::{Evidence, VolumeVersion},
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::PodName,
         run::{intent::DriverChange, record::RunRecord},
         version::Version,

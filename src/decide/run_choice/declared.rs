@@ -8,7 +8,7 @@ use crate::{
         cluster::Cluster,
         fact::Fact,
         image::{repository, tag},
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         observation::Observation,
         server::node::NodeView,
         version::Version,

@@ -8,7 +8,7 @@ use crate::{
     decide::facts::{leadership, pod_failure},
     model::{
         config::pending_change::{Doubt, Pending, PendingChange},
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         run::record::RunRecord,
         version::Version,
     },

@@ -9,7 +9,7 @@ use crate::decide::facts::versions::is;
 use crate::model::{
     advice::next_step::NextStep,
     cluster::Cluster,
-    kube::workload::{Pod, Workload},
+    kubernetes::workload::{Pod, Workload},
     names::{ClusterRef, Pool},
     observation::Observation,
     run::record::RunRecord,

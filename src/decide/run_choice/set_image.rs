@@ -12,7 +12,7 @@ use crate::{
     decide::facts::start_steps_done::has_set_its_image,
     model::{
         advice::command::Command,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::ClusterRef,
         run::record::{RunRecord, TemplateImage},
         version::Version,

@@ -13,7 +13,7 @@ use crate::{
     model::{
         advice::command::Command,
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         run::record::{PinnedTarget, RunRecord, TemplateImage},
         version::Version,
     },

@@ -22,7 +22,7 @@ use crate::{
         cluster::Cluster,
         config::server_config::{Server, config_written_at},
         fact::Fact,
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         observation::Observation,
         run::{halt::HaltReason, record::RunRecord},
         server::node::NodeView,

@@ -9,7 +9,7 @@ use crate::{
     },
     model::{
         cluster_health::{ClusterHealth, REMOVED},
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         observation::Observation,
         server::{
             node::NodeView,

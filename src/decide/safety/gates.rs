@@ -16,7 +16,7 @@ use crate::{
     model::{
         explanation::Cause,
         fact::Fact,
-        kube::{
+        kubernetes::{
             warning::Warning,
             workload::{Pod, Workload},
         },

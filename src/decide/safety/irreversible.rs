@@ -11,7 +11,7 @@ use crate::{
         world::World,
     },
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         observation::Observation,
         run::{
             action::Action,

@@ -18,7 +18,7 @@ use crate::{
         advice::evidence_line::EvidenceLine,
         check::{CheckId, waiver::Waiver},
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         log_cause::LogCause,
         names::{PodName, PodRef},
         observation::Observation,

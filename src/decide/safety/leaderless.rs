@@ -4,7 +4,7 @@ use super::{gates, quorum};
 use crate::{
     decide::{facts::absence, world::World},
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         observation::Observation,
         run::halt::Halt,
@@ -100,7 +100,7 @@ mod tests {
         decide::example::Example,
         model::{
             fact::Fact,
-            kube::workload::ContainerState,
+            kubernetes::workload::ContainerState,
             run::{halt::HaltReason, intent::Order},
             server::raft::Peer,
         },

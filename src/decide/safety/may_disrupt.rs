@@ -1,7 +1,7 @@
 //! Checks whether it is safe to remove a pod or move leadership now.
 
 use crate::model::{
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     names::{PodName, Pool},
     run::blocker::Blocker,
 };

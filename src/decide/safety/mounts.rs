@@ -17,7 +17,7 @@ use crate::{
     model::{
         advice::{evidence_line::EvidenceLine, next_step::NextStep},
         check::{CheckId, waiver::Waiver},
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         run::{
             halt::{Halt, HaltReason},

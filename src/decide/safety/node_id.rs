@@ -8,7 +8,7 @@ use std::slice;
 use crate::{
     decide::observed::{history::History, voters_from_logs},
     model::{
-        kube::workload::Pod, names::PodName, observation::Observation, run::blocker::Blocker,
+        kubernetes::workload::Pod, names::PodName, observation::Observation, run::blocker::Blocker,
         server::raft::Identity, text::sanitize::sanitized,
     },
 };

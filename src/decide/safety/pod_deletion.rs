@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
     check::{CheckId, waiver::Waiver},
-    kube::{
+    kubernetes::{
         claim::MountedClaim,
         workload::{Pod, Workload},
     },
@@ -213,7 +213,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::example::Example,
-        model::kube::{claim::FoundClaim, workload::UpdateStrategy},
+        model::kubernetes::{claim::FoundClaim, workload::UpdateStrategy},
     };
 
     const fn seconds(count: u64) -> Duration {

@@ -12,7 +12,7 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         fact::Fact,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodName,
         observation::Observation,
         run::blocker::Blocker,

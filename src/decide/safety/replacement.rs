@@ -12,7 +12,7 @@ use crate::{
             waiver::Waiver,
         },
         config::change::Aspect,
-        kube::{
+        kubernetes::{
             probe::Target,
             replacement::{Admission, Elsewhere, Rejection, Replacement, Running, Scheduling},
             workload::Workload,

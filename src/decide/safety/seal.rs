@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         check::{CheckId, finding::Finding, waiver::Waiver},
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         observation::Observation,
         run::{action::Action, halt_cause::HaltCause, record::RunRecord},
         server::node::NodeView,

@@ -6,7 +6,7 @@ use crate::{
         blue_green::revision::Revision,
         check::{CheckId, waiver::Waiver},
         fact::Fact,
-        kube::{
+        kubernetes::{
             service::{ACTIVE_LABEL, Service, TrackedService},
             workload::Pod,
         },

@@ -8,7 +8,7 @@ use super::{gates, replacement, verification};
 use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
-        kube::workload::{LastExit, Pod, Workload},
+        kubernetes::workload::{LastExit, Pod, Workload},
         names::PodName,
         run::halt::{Halt, HaltReason},
         server::node::NodeView,

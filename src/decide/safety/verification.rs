@@ -8,7 +8,7 @@ use crate::{
     decide::{Decision, facts::leadership, world::World},
     model::{
         blue_green::{blue_green_run::Until, status::BlueGreenPhase},
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::Pool,
         run::{
             action::{Action, Hold, MemberChange},

@@ -12,7 +12,7 @@ use crate::{
     decide::{Decision, world::World},
     model::{
         check::{CheckId, waiver::Waiver},
-        kube::{
+        kubernetes::{
             chart_hold::ALL_PODS,
             workload::{Pod, Workload},
         },

@@ -15,7 +15,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::Pool,
         observation::Observation,
         run::{

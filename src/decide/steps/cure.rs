@@ -11,7 +11,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::{PodName, Pool},
         run::{
             action::{Action, ReleaseBy},

@@ -14,7 +14,7 @@ use crate::{
         world::World,
     },
     model::{
-        kube::workload::{ContainerState, Pod, Workload},
+        kubernetes::workload::{ContainerState, Pod, Workload},
         names::Pool,
         run::halt::{Halt, HaltReason},
         server::node::NodeView,

@@ -16,7 +16,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::Pool,
         run::{
             blocker::Blocker,

@@ -20,7 +20,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::{ContainerState, Pod, Workload},
+        kubernetes::workload::{ContainerState, Pod, Workload},
         names::Pool,
         observation::Observation,
         run::{action::Action, blocker::Blocker, intent::DriverChange, record::RunRecord},

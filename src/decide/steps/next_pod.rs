@@ -23,7 +23,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::{ContainerState, Pod, UpdateStrategy, Workload},
+        kubernetes::workload::{ContainerState, Pod, UpdateStrategy, Workload},
         names::{PodName, Pool},
         observation::Observation,
         run::{

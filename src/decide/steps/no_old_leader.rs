@@ -18,7 +18,7 @@ use crate::{
     },
     model::{
         check::waiver::Waiver,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::Pool,
         run::{action::Action, intent::DriverChange, record::RunRecord},
         version::Version,

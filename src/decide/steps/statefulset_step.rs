@@ -19,7 +19,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::{UpdateStrategy, Workload},
+        kubernetes::workload::{UpdateStrategy, Workload},
         names::{PodName, Pool},
         run::{
             action::{Action, Hold},

@@ -15,7 +15,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::Pool,
         run::{
             action::Action,

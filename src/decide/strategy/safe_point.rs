@@ -7,7 +7,9 @@ use crate::{
         blue_green, facts::leadership, observed::history::History,
         operator::operation_lock::is_only_locked, safety::gates, world::World,
     },
-    model::{kube::workload::Pod, names::Pool, observation::Observation, run::record::RunRecord},
+    model::{
+        kubernetes::workload::Pod, names::Pool, observation::Observation, run::record::RunRecord,
+    },
 };
 
 /// Returns true if the run may stop now. It may not stop in any of these cases:

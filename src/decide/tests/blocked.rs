@@ -10,7 +10,7 @@ use crate::{
     decide::{Decision, example::Example, observed::history::Refusal},
     model::{
         fact::Fact,
-        kube::budget::DisruptionBudget,
+        kubernetes::budget::DisruptionBudget,
         run::{
             blocker::Blocker,
             halt::{Halt, HaltReason},
@@ -91,7 +91,8 @@ fn a_budget_that_protects_crashed_pods_halts_at_once_with_a_remedy() {
         conflict: false,
     });
     let mut starting = world.clone();
-    starting.voters_mut().pods[0].container = crate::model::kube::workload::ContainerState::Absent;
+    starting.voters_mut().pods[0].container =
+        crate::model::kubernetes::workload::ContainerState::Absent;
     assert_eq!(codes(&starting.decide()), ["EvictionRefused"]);
 
     let halt = halted(&mut world);

@@ -11,7 +11,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         names::Pool,
         run::{
             action::{Action, Hold},

@@ -8,7 +8,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::warning::Warning,
+        kubernetes::warning::Warning,
         names::{PodName, Pool},
         run::{action::Action, blocker::Blocker, intent::Order},
     },

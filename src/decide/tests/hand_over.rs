@@ -7,7 +7,7 @@ use crate::decide::{
 };
 use crate::model::{
     fact::Fact,
-    kube::workload::UpdateStrategy,
+    kubernetes::workload::UpdateStrategy,
     run::{
         action::{Action, Hold},
         intent::{DriverChange, Order},

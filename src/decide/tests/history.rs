@@ -12,7 +12,7 @@ use crate::{
     model::{
         cluster::OperationLock,
         fact::Fact,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::{PodName, PodRef},
         run::{action::Action, blocker::Blocker},
     },

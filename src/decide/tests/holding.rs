@@ -12,7 +12,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::{ContainerState, UpdateStrategy},
+        kubernetes::workload::{ContainerState, UpdateStrategy},
         names::Pool,
         run::{
             action::{Action, Hold, ReleaseBy},

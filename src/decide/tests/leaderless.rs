@@ -7,7 +7,7 @@ use crate::decide::{
 };
 use crate::model::{
     fact::Fact,
-    kube::workload::ContainerState,
+    kubernetes::workload::ContainerState,
     run::{action::ReleaseBy, blocker::Blocker, intent::Order},
 };
 

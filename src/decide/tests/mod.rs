@@ -39,7 +39,7 @@ use crate::{
     model::{
         advice::next_step,
         fact::Fact,
-        kube::workload::{ContainerState, UpdateStrategy},
+        kubernetes::workload::{ContainerState, UpdateStrategy},
         names::Pool,
         run::{
             action::{Action, Hold, ReleaseBy},

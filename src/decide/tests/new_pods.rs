@@ -11,7 +11,7 @@ use crate::{
     model::{
         check::waiver::Waiver,
         fact::Fact,
-        kube::service::{ACTIVE_LABEL, Service},
+        kubernetes::service::{ACTIVE_LABEL, Service},
         names::PodName,
         run::{action::Action, halt::HaltReason, intent::Order},
         server::raft::Membership,

@@ -8,7 +8,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::{PodName, Pool},
         run::{intent::Order, plan::Plan, record::SnapshotRecord},
     },

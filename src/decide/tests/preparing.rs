@@ -9,7 +9,7 @@ use crate::decide::{
 };
 use crate::model::{
     fact::Fact,
-    kube::workload::UpdateStrategy,
+    kubernetes::workload::UpdateStrategy,
     run::{action::Action, intent::Order, record::SnapshotRecord},
 };
 

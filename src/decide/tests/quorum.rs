@@ -8,7 +8,7 @@ use crate::{
     model::{
         advice::next_step,
         fact::Fact,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         names::{PodName, Pool},
         run::{action::Action, halt::HaltReason, intent::Order},
         server::raft::{Autopilot, Membership, Peer},

@@ -15,7 +15,7 @@ use crate::{
     model::{
         blue_green::revision::Revision,
         fact::Fact,
-        kube::workload::{UpdateStrategy, Workload},
+        kubernetes::workload::{UpdateStrategy, Workload},
         names::{PodName, Pool},
         run::{
             action::{Action, Hold, ReleaseBy},

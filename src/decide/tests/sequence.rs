@@ -6,7 +6,7 @@ use super::{codes, released};
 use crate::decide::{Decision, example::Example};
 use crate::model::{
     fact::Fact,
-    kube::workload::UpdateStrategy,
+    kubernetes::workload::UpdateStrategy,
     names::Pool,
     run::{
         action::{Action, Hold, ReleaseBy},

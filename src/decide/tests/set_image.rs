@@ -11,7 +11,7 @@ use crate::{
     model::{
         chart::TemplateOwner,
         fact::Fact,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         run::{action::Action, halt::HaltReason, intent::DriverChange},
     },
 };

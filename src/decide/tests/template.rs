@@ -12,7 +12,7 @@ use crate::{
     model::{
         chart::{Chart, TemplateOwner},
         fact::Fact,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         run::{action::Action, halt::HaltReason, intent::Order},
         server::node::NodeView,
     },

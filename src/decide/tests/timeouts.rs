@@ -13,7 +13,7 @@ use crate::{
     model::{
         check::waiver::Waiver,
         fact::Fact,
-        kube::workload::ContainerState,
+        kubernetes::workload::ContainerState,
         names::PodName,
         run::{
             action::Action,

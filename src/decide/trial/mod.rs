@@ -18,7 +18,7 @@ use super::{
 };
 use crate::model::{
     check::{CheckId, waiver::Waiver},
-    kube::workload::Workload,
+    kubernetes::workload::Workload,
     observation::Observation,
     run::record::RunRecord,
     trial::{Reason, TrialMode},

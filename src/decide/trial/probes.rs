@@ -2,7 +2,7 @@
 
 use crate::model::{
     advice::evidence_line::EvidenceLine,
-    kube::probe::{Probe, ProbeKind, ProbeRun},
+    kubernetes::probe::{Probe, ProbeKind, ProbeRun},
     trial::{Outcome, Stage, Symptom},
 };
 
@@ -60,7 +60,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::model::kube::probe::Target;
+    use crate::model::kubernetes::probe::Target;
 
     #[test]
     fn a_command_counts_against_the_change_unless_the_trial_explains_its_failure() {

@@ -14,7 +14,7 @@ use crate::{
             change::{Aspect, Change, Shown},
             destination::{Address, Destination, Purpose},
         },
-        kube::workload::ContainerState,
+        kubernetes::workload::ContainerState,
         trial::{
             Assignment, Control, Coverage, Data, DeadMount, Design, Mounts, Outcome, Proof, Reach,
             Reason, Route, Stage, Symptom, TrialMode, Witness,

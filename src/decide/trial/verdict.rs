@@ -13,7 +13,7 @@ use crate::{
     decide::facts::pod_failure::{self, Class},
     model::{
         config::change::Aspect,
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         trial::{
             Assignment, Control, Design, Outcome, Reason, Route, Stage, Symptom, Witness,
             is_only_occupied,

@@ -6,7 +6,7 @@ use crate::{
     decide::{facts::pod_failure, safety::gates, world::World},
     model::{
         advice::{command::Command, next_step::NextStep},
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::ClusterRef,
         observation::Observation,
         run::{blocker::Blocker, record::RunRecord},

@@ -184,7 +184,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::{example::Example, example_parts::node},
-        model::{fact::Fact, kube::workload::ContainerState},
+        model::{fact::Fact, kubernetes::workload::ContainerState},
     };
 
     #[test]

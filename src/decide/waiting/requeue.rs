@@ -16,7 +16,7 @@ use crate::{
         world::World,
     },
     model::{
-        kube::workload::UpdateStrategy, names::PodName, run::blocker::Blocker,
+        kubernetes::workload::UpdateStrategy, names::PodName, run::blocker::Blocker,
         server::node::NodeView,
     },
 };

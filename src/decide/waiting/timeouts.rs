@@ -12,7 +12,7 @@ use crate::{
         world::World,
     },
     model::{
-        kube::workload::{Disruption, Pod, Workload},
+        kubernetes::workload::{Disruption, Pod, Workload},
         names::PodName,
         observation::Observation,
         run::{

@@ -7,7 +7,7 @@ use futures::future::join_all;
 use super::Examiner;
 use crate::{
     model::{
-        evidence::Certificates, kube::workload::Pod, names::PodName, observation::Observation,
+        evidence::Certificates, kubernetes::workload::Pod, names::PodName, observation::Observation,
     },
     ports::{BaoNodes, Clock, examine::ExamineKube},
 };

@@ -12,7 +12,7 @@ use crate::{
         config::{pending_change::Pending, server_config::Server},
         evidence::unread,
         fact::Fact,
-        kube::{claim::MountedClaim, kube_node::Nodes, service::Service},
+        kubernetes::{claim::MountedClaim, kube_node::Nodes, service::Service},
         names::PodName,
         observation::Observation,
         repair::Repair,

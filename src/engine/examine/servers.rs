@@ -15,7 +15,7 @@ use crate::{
     model::{
         config::seal_service,
         evidence::{Evidence, TestRead},
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         observation::Observation,
         server::node::NodeView,

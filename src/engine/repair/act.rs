@@ -11,7 +11,7 @@ use crate::{
     },
     engine::{Kube, lease::Ownership},
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::{PodName, PodRef},
         repair::{Claim, Event, FileOperation, Goal, Repair, SealKey},
     },

@@ -18,7 +18,7 @@ use crate::{
         config::server_config::Server,
         fact::Fact,
         inventory::{Binding, Inventory},
-        kube::{
+        kubernetes::{
             template_revision::TemplateRevision,
             workload::{Pod, Workload},
         },

@@ -6,7 +6,7 @@ use crate::{
     decide::{facts::leadership, observed::history::History, safety::cluster_health::is_seen},
     event::EventKind,
     model::{
-        kube::workload::{ContainerState, Pod, Workload},
+        kubernetes::workload::{ContainerState, Pod, Workload},
         names::{PodName, PodRef},
         observation::Observation,
         run::record::RunRecord,

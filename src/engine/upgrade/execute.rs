@@ -17,7 +17,7 @@ use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::{PodRef, Pool},
         observation::Observation,
         run::{

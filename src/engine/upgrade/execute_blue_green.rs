@@ -12,7 +12,7 @@ use crate::{
             revision::Revision,
         },
         cluster::Cluster,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         observation::Observation,
         run::{
             action::{Action, ColourPart, MemberChange},

@@ -13,7 +13,7 @@ use crate::{
     engine::{Bao, Kube, stop::unless},
     model::{
         check::CheckId,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         observation::Observation,
         server::backends::{Backends, MountState},
     },

@@ -16,7 +16,7 @@ use crate::{
     engine::{Bao, Kube, stop::unless},
     model::{
         check::{CheckId, remark},
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         observation::Observation,
         run::{halt::Halt, halt_cause::HaltCause},
         server::backends::{Backends, MountState},

@@ -12,7 +12,7 @@ use crate::{
     engine::{Bao, Kube},
     model::{
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         observation::Observation,
         run::blocker::Blocker,
         server::{node::NodeView, raft::Identity},

@@ -12,7 +12,7 @@ use crate::{
     },
     engine::{Bao, Kube, stop::unless},
     model::{
-        kube::replacement::{Replacement, Scheduling},
+        kubernetes::replacement::{Replacement, Scheduling},
         names::PodName,
         observation::Observation,
         run::{blocker::Blocker, halt_cause::HaltCause},

@@ -9,7 +9,7 @@ use crate::{
     engine::{Bao, Kube, stop::unless},
     model::{
         config::seal_service::{self, SealTest},
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         observation::Observation,
         run::{
             action::Action,

@@ -12,7 +12,7 @@ use crate::{
         steps::failed_servers::{self, SYMPTOM_LASTS},
     },
     engine::{Bao, Kube},
-    model::{kube::workload::Pod, observation::Observation},
+    model::{kubernetes::workload::Pod, observation::Observation},
     ports::{Clock, Workloads as _},
 };
 

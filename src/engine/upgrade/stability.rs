@@ -16,7 +16,7 @@ use crate::{
     engine::{Bao, Kube},
     model::{
         config::server_config::{self, Server},
-        kube::{
+        kubernetes::{
             probe::{Probe, ProbeKind},
             workload::Pod,
         },

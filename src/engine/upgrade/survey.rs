@@ -20,7 +20,7 @@ use crate::{
         config::server_config::Server,
         evidence::Evidence,
         fact::Fact,
-        kube::{room::Room, workload::Pod},
+        kubernetes::{room::Room, workload::Pod},
         names::PodName,
         observation::Observation,
         rights::{PATHS, PathNeed, Purpose},

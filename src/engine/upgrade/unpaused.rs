@@ -7,7 +7,7 @@ use crate::{
     engine::{Bao, Kube},
     model::{
         cluster::Cluster,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         observation::Observation,
         run::action::{Action, Hold},
     },

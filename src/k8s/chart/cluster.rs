@@ -24,7 +24,7 @@ use crate::{
         cluster::{Cluster, ClusterSpec, ClusterStatus, OwnershipMarks},
         fact::Fact,
         image::tag,
-        kube::{chart_hold::ChartHold, workload::Pod},
+        kubernetes::{chart_hold::ChartHold, workload::Pod},
         names::{ClusterRef, Pool, ResourceVersion},
         platform::OperatorProfile,
         run::record::RunRecord,

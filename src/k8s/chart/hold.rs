@@ -15,7 +15,7 @@ use crate::{
         workload::statefulsets,
     },
     model::{
-        kube::{
+        kubernetes::{
             chart_hold::{ALL_PODS, ChartHold},
             workload::Workload,
         },

@@ -16,7 +16,7 @@ use crate::{
     },
     model::{
         cluster::Cluster,
-        kube::chart_hold::ChartHold,
+        kubernetes::chart_hold::ChartHold,
         run::{pause::PauseRequest, record::RunRecord},
     },
     ports::{Clock, Freshness, PortError, WriteMode},

@@ -8,7 +8,7 @@ use super::errors::clean;
 use crate::{
     model::{
         explanation::Cause,
-        kube::{endpoint::DEFAULT_PORT, workload::Pod},
+        kubernetes::{endpoint::DEFAULT_PORT, workload::Pod},
         names::ClusterRef,
         server::connection_failure::ConnectionFailure,
     },

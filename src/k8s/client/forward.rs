@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use super::errors::{clean, port_error};
 use crate::{
     model::{
-        kube::{endpoint::DEFAULT_PORT, workload::Pod},
+        kubernetes::{endpoint::DEFAULT_PORT, workload::Pod},
         server::connection_failure::ConnectionFailure,
     },
     ports::{Dial, PortError, Stream},

@@ -33,7 +33,7 @@ use crate::{
             status::{BlueGreenStatus, PromotionHook},
         },
         cluster::Cluster,
-        kube::{room::Room, volume::Volume, workload::Workload},
+        kubernetes::{room::Room, volume::Volume, workload::Workload},
         names::{PodName, Pool},
         text::sanitize::sanitized,
     },

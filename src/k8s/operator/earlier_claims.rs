@@ -13,7 +13,7 @@ use crate::{
     model::{
         blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
         cluster::Cluster,
-        kube::volume::Volume,
+        kubernetes::volume::Volume,
         names::Pool,
     },
     ports::{Clock, Freshness, PortError},

@@ -15,7 +15,7 @@ use crate::{
     model::{
         fact::Fact,
         inventory::Inventory,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::{PodName, Pool},
         repair::{Claim, ClaimState},
     },

@@ -33,7 +33,7 @@ use crate::{
     model::{
         config::server_config::Server,
         inventory::{Inventory, PersistentVolume, Supply},
-        kube::{template_revision::TemplateRevision, workload::Workload},
+        kubernetes::{template_revision::TemplateRevision, workload::Workload},
         names::{PodName, PodRef, Pool},
         repair::{Claim, FileOperation, MountIds, Repair, Volume},
     },

@@ -7,7 +7,7 @@ use serde_json::json;
 use super::Comparison;
 use crate::{
     k8s::{adapter::Kube, client::wire},
-    model::kube::replacement::{Admission, Running},
+    model::kubernetes::replacement::{Admission, Running},
     ports::{Clock, PortError, WriteMode},
 };
 

@@ -17,7 +17,7 @@ use crate::{
             pending_change::DERIVED_LABELS,
             server_config::{Server, ServerConfig},
         },
-        kube::probe::Probe,
+        kubernetes::probe::Probe,
     },
 };
 

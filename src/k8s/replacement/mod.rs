@@ -43,7 +43,7 @@ use crate::{
             pending_change::Difference,
             server_config::{self, Server},
         },
-        kube::{probe::Probe, replacement::Replacement, workload::Workload},
+        kubernetes::{probe::Probe, replacement::Replacement, workload::Workload},
         names::{PodName, Pool},
     },
     ports::{Clock, Freshness, Inspection, PortError, Replacements, SendBy},

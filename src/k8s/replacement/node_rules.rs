@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{
 };
 use kube::ResourceExt as _;
 
-use crate::{k8s::client::errors::clean, model::kube::replacement::Rejection};
+use crate::{k8s::client::errors::clean, model::kubernetes::replacement::Rejection};
 
 const NAME: &str = "metadata.name";
 const HOSTNAME: &str = "kubernetes.io/hostname";

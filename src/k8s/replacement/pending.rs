@@ -31,7 +31,7 @@ use crate::{
             server_config::{Gap, Server},
             setting::ChartCopy,
         },
-        kube::workload::{ContainerState, Workload},
+        kubernetes::workload::{ContainerState, Workload},
         names::{PodRef, Pool},
         text::sanitize::sanitized,
     },

@@ -13,7 +13,7 @@ use crate::{
     k8s::{adapter::Kube, names::CONTAINER},
     model::{
         config::server_config::{self, Server, ServerConfig},
-        kube::{
+        kubernetes::{
             endpoint::DEFAULT_PORT,
             probe::{Probe, ProbeKind, Target},
             workload::Workload,

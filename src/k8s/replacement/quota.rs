@@ -11,7 +11,7 @@ use crate::{
         client::quantity::thousandths,
         workload::quotas::{Amounts, each, quota},
     },
-    model::kube::room::Quota,
+    model::kubernetes::room::Quota,
     ports::{Clock, PortError},
 };
 

@@ -21,7 +21,7 @@ use crate::{
         },
         workload::quotas::{Amounts, mounts, requests, thousandths},
     },
-    model::kube::replacement::{Elsewhere, Rejection, Scheduling},
+    model::kubernetes::replacement::{Elsewhere, Rejection, Scheduling},
     ports::{Clock, PortError},
 };
 

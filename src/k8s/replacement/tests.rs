@@ -18,7 +18,7 @@ use crate::model::{
         server_config::ServerConfig,
         setting::{ApiListener, Interface},
     },
-    kube::{probe::Target, replacement::Rejection},
+    kubernetes::{probe::Target, replacement::Rejection},
 };
 
 fn typed<T: DeserializeOwned>(value: Value) -> T {

@@ -22,7 +22,7 @@ use crate::{
             server_config::{Gap, ServerConfig},
             setting::ApiListener,
         },
-        kube::{
+        kubernetes::{
             endpoint::{DEFAULT_PORT, Endpoint, Endpoints, Route},
             workload::{ContainerState, Pod},
         },

@@ -13,7 +13,7 @@ use crate::{
             setting::Digest,
         },
         image,
-        kube::endpoint::DEFAULT_PORT,
+        kubernetes::endpoint::DEFAULT_PORT,
     },
 };
 

@@ -7,7 +7,7 @@ use k8s_openapi::api::core::v1::{Container, KeyToPath, Volume};
 use crate::{
     k8s::{adapter::Kube, client::wire, workload::statefulsets},
     model::{
-        kube::endpoint::Endpoints,
+        kubernetes::endpoint::Endpoints,
         names::{Pool, is_name},
     },
     ports::{Clock, Freshness, PortError},

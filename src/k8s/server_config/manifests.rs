@@ -21,7 +21,7 @@ use crate::{
         client::errors::clean,
         workload::{quotas::thousandths, statefulsets},
     },
-    model::{image, kube::workload::Workload, names::ClusterRef},
+    model::{image, kubernetes::workload::Workload, names::ClusterRef},
 };
 
 const ROUTES: [&str; 4] = ["Ingress", "Route", "HTTPRoute", "TLSRoute"];

@@ -57,7 +57,7 @@ use crate::{
             server_config::{Server, ServerConfig},
             setting::ConfigSources,
         },
-        kube::workload::{ContainerState, Workload},
+        kubernetes::workload::{ContainerState, Workload},
         names::{PodName, Pool, is_name},
     },
     ports::{Clock, Freshness, Inspection, PortError},

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::model::{
     config::{audit_device::AuditDevice, seal_service},
-    kube::endpoint::DEFAULT_PORT,
+    kubernetes::endpoint::DEFAULT_PORT,
     text::redact::is_sensitive,
     trial::PORT,
 };

@@ -35,7 +35,7 @@ use crate::{
             server_config::{Server, ServerConfig},
             setting::Digest,
         },
-        kube::probe::Probe,
+        kubernetes::probe::Probe,
         names::{PodName, Pool},
         trial::{self, Control, Design, Outcome, Unchanged},
     },

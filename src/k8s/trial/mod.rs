@@ -46,7 +46,7 @@ use crate::{
         config::{
             audit_device::AuditDevice, destination::Address, setting::Digest, storage::innermost,
         },
-        kube::{
+        kubernetes::{
             other_container::{ContainerKind, OtherContainer},
             probe::{ProbeRun, Target},
             workload::{self, ContainerState},

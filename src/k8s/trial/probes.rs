@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     model::{
-        kube::probe::{Probe, ProbeRun, Target},
+        kubernetes::probe::{Probe, ProbeRun, Target},
         trial::Design,
     },
     ports::{Clock, PortError},
@@ -85,7 +85,7 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::kube::probe::ProbeKind;
+    use crate::model::kubernetes::probe::ProbeKind;
 
     #[test]
     fn only_a_whole_number_is_a_port() {

@@ -8,7 +8,7 @@ use kube::{
     core::{Selector, SelectorExt},
 };
 
-use crate::{k8s::client::errors::clean, model::kube::budget::DisruptionBudget};
+use crate::{k8s::client::errors::clean, model::kubernetes::budget::DisruptionBudget};
 
 /// The most restrictive budget that selects at least one voter among `pods`, if any.
 /// `read_replicas` is the name of the read replicas' StatefulSet.

@@ -6,7 +6,7 @@ use std::{cell::RefCell, rc::Rc};
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Pod};
 
 use super::statefulsets;
-use crate::{model::kube::workload::Workload, ports::PortError};
+use crate::{model::kubernetes::workload::Workload, ports::PortError};
 
 /// One entry for each StatefulSet of a cluster.
 #[derive(Default)]

@@ -13,7 +13,7 @@ use crate::{
         names::core_path,
     },
     model::{
-        kube::claim::{FoundClaim, MountedClaim},
+        kubernetes::claim::{FoundClaim, MountedClaim},
         names::{PodName, Pool},
         rights::ReplaceableStorage,
     },

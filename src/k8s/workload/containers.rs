@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::{Container, Pod};
 use super::liveness;
 use crate::{
     k8s::{client::errors::clean, names::CONTAINER},
-    model::kube::workload::LastExit,
+    model::kubernetes::workload::LastExit,
 };
 
 /// The server and its sidecars.

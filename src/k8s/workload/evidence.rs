@@ -11,7 +11,7 @@ use crate::{
         names::CONTAINER,
     },
     model::{
-        kube::{other_container::OtherContainer, warning::Warning, workload},
+        kubernetes::{other_container::OtherContainer, warning::Warning, workload},
         text::{
             redact::{redacted, without_audit_entries},
             sanitize::without_escapes,

@@ -5,7 +5,7 @@ use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 use crate::{
     k8s::adapter::Kube,
     model::{
-        kube::{
+        kubernetes::{
             chart_hold::ChartHold,
             kube_node::{KubeNode, Nodes},
         },

@@ -12,7 +12,7 @@ use crate::{
             wire,
         },
     },
-    model::kube::kube_node::{KubeNode, Nodes},
+    model::kubernetes::kube_node::{KubeNode, Nodes},
     ports::{Clock, PortError},
 };
 

@@ -19,7 +19,7 @@ use crate::{
         names::CONTAINER,
     },
     model::{
-        kube::{
+        kubernetes::{
             other_container::{ContainerKind, OtherContainer},
             workload::{self, ContainerState, Disruption},
         },

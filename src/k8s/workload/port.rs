@@ -22,7 +22,7 @@ use crate::{
     model::{
         cluster::Cluster,
         config::server_config::Server,
-        kube::{
+        kubernetes::{
             budget::DisruptionBudget,
             claim::MountedClaim,
             kube_node::KubeNode,

@@ -14,7 +14,7 @@ use crate::{
         client::{errors::clean, quantity},
     },
     model::{
-        kube::room::{Limit, Quota, Room},
+        kubernetes::room::{Limit, Quota, Room},
         names::PodName,
     },
     ports::{Clock, Freshness, PortError},

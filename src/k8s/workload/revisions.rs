@@ -11,7 +11,7 @@ use crate::{
         client::{errors::clean, wire},
         names::{CONTAINER, is_name},
     },
-    model::kube::{template_revision::TemplateRevision, workload::Workload},
+    model::kubernetes::{template_revision::TemplateRevision, workload::Workload},
     ports::{Clock, PortError},
 };
 

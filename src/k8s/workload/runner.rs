@@ -22,7 +22,7 @@ use crate::{
         names::is_name,
     },
     model::{
-        kube::runner::{self, Exit, JobEnd, JobKind, JobPod, PodState, Runner, Timer},
+        kubernetes::runner::{self, Exit, JobEnd, JobKind, JobPod, PodState, Runner, Timer},
         text::redact::redacted,
     },
     ports::Clock,

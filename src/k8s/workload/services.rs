@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use super::endpoints::endpoints;
 use crate::{
     k8s::{adapter::Kube, client::errors::clean},
-    model::kube::service::Service,
+    model::kubernetes::service::Service,
     ports::{Clock, PortError},
 };
 

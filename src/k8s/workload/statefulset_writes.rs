@@ -12,7 +12,7 @@ use crate::{
         client::wire::{self, Patch},
         names::{CONTAINER, MAINTENANCE, MAINTENANCE_OURS, OPERATOR_HOLDS, statefulset_path},
     },
-    model::{kube::workload::Workload, platform::Platform, run::action::Hold},
+    model::{kubernetes::workload::Workload, platform::Platform, run::action::Hold},
     ports::{Clock, PortError, WriteMode},
 };
 

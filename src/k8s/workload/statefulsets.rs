@@ -21,7 +21,7 @@ use crate::{
     },
     model::{
         cluster::Cluster,
-        kube::{
+        kubernetes::{
             retention::{ClaimPolicy, ClaimRetention},
             workload::{Rendered, UpdateStrategy, Workload},
         },

@@ -10,7 +10,7 @@ use crate::model::{
         revision::Revision,
     },
     cluster::Cluster,
-    kube::volume::Volume,
+    kubernetes::volume::Volume,
 };
 
 /// The Service, ConfigMaps and volumes as observed at one point in a blue/green run.

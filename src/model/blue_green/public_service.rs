@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     blue_green::revision::Revision,
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
     names::{PodRef, ResourceVersion},
 };
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     explanation::Explanation,
-    kube::budget::DisruptionBudget,
+    kubernetes::budget::DisruptionBudget,
     names::{PodName, Pool},
     run::verification::VerifyPhase,
     server::node::UnsealKeys,

@@ -7,7 +7,7 @@ use crate::model::{
     advice::command::Command,
     blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
     check::waiver::Waiver,
-    kube::service::TrackedService,
+    kubernetes::service::TrackedService,
     names::{ClusterRef, PodName, PodRef},
     run::{intent::Order, upgrade_line::UpgradeLine},
     text::lenient,

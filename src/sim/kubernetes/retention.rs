@@ -4,7 +4,7 @@
 use serde_json::{Value, json};
 
 use super::{Kubernetes, kind::Kind, object::Key, selector::Filter, set_view::Set};
-use crate::model::kube::retention::ClaimPolicy::Delete;
+use crate::model::kubernetes::retention::ClaimPolicy::Delete;
 
 impl Kubernetes {
     /// Makes the owner of a pod's claims match the retention policy. `pod_uid` is `None`

@@ -8,7 +8,7 @@ use super::{
     object::{Key, Object, meta},
     revision,
 };
-use crate::{model::kube::retention::ClaimRetention, sim::sim_time::SimTime};
+use crate::{model::kubernetes::retention::ClaimRetention, sim::sim_time::SimTime};
 
 /// The parts of a StatefulSet's spec that the controller uses, and the controller's own state.
 #[derive(Debug, Clone)]

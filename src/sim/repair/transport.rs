@@ -8,7 +8,7 @@ use hyper::body::Bytes;
 
 use crate::{
     bao::{PeerRoute, RepairTransport, Transport as _},
-    model::kube::workload::Pod,
+    model::kubernetes::workload::Pod,
     ports::PortError,
     sim::nodes::WorldTransport,
 };

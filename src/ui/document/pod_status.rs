@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     blue_green::status::Colour,
-    kube::workload::{ContainerState, Pod, Workload},
+    kubernetes::workload::{ContainerState, Pod, Workload},
     names::{PodName, Pool},
     observation::Observation,
     server::node::{Health, NodeView},

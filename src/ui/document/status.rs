@@ -16,7 +16,7 @@ use crate::model::{
     exit_code::ExitCode,
     explanation::Explanation,
     fact::Fact,
-    kube::chart_hold::ALL_PODS,
+    kubernetes::chart_hold::ALL_PODS,
     names::{ClusterRef, PodName},
     observation::Observation,
     run::{pause::PauseRequest, record::RunRecord},

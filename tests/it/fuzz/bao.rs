@@ -10,7 +10,7 @@ use std::{
 use baoctl::{
     bao::{BaoClient, Chunks, Transport, verify},
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         server::{certificate::ServerCertificate, node::NodeView},
     },

@@ -12,7 +12,7 @@ use baoctl::{
     model::{
         cluster::Cluster,
         fact::Fact,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::{ClusterRef, PodName, PodRef, Pool},
         run::{
             halt::{Halt, HaltReason},

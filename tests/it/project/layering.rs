@@ -124,7 +124,10 @@ fn every_kubernetes_and_openbao_call_has_a_deadline() {
                 }
                 ports.push(name.to_owned());
             }
-        } else if layer == "engine" && file != "src/engine/mod.rs" && code.contains("WithDeadlines::") {
+        } else if layer == "engine"
+            && file != "src/engine/mod.rs"
+            && code.contains("WithDeadlines::")
+        {
             wrong.push(format!("{file}: takes ports apart"));
         }
     }

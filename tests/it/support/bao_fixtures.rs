@@ -13,7 +13,7 @@ use std::{
 use baoctl::{
     bao::{BaoClient, Chunks, Jwt, TokenSource, Transport},
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::{PodName, PodRef},
         server::certificate::ServerCertificate,
     },

@@ -12,7 +12,7 @@ use std::{
 
 use baoctl::{
     bao::{Security, ServerNames, TlsTransport, Transport, Trust},
-    model::kube::workload::Pod,
+    model::kubernetes::workload::Pod,
     ports::{Clock, Dial, PortError, Stream},
 };
 use http::{Method, Request, StatusCode};

@@ -23,7 +23,7 @@ use baoctl::{
         },
         cluster::{Cluster, OperationLock},
         fact::Fact,
-        kube::{
+        kubernetes::{
             volume::Volume,
             workload::{ContainerState, Pod, UpdateStrategy, Workload},
         },
@@ -289,7 +289,7 @@ impl Fixed {
             },
             strategy: UpdateStrategy::OnDelete,
             ordered_ready: true,
-            retention: baoctl::model::kube::retention::ClaimRetention::default(),
+            retention: baoctl::model::kubernetes::retention::ClaimRetention::default(),
             template_by: None,
             is_managed_by_baoctl: false,
             current_revision: "1".to_owned(),

@@ -9,7 +9,7 @@ use crate::{
     decide::facts::members,
     model::{
         explanation::Cause,
-        kube::{
+        kubernetes::{
             kube_node::KubeNode,
             service::{ACTIVE_LABEL, Service},
             warning::Warning,

@@ -8,7 +8,7 @@ use crate::model::{
         pending_change::{Difference, Pending, TemplateDifference},
         setting::ChartCopy,
     },
-    kube::workload::{ContainerState, LastExit, Pod},
+    kubernetes::workload::{ContainerState, LastExit, Pod},
     server::node::UnsealKeys,
 };
 

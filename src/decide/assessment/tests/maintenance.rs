@@ -7,7 +7,7 @@ use crate::model::{
         server_config::{self, SealStatus, ServerConfig},
         setting::ChartCopy,
     },
-    kube::{kube_node::KubeNode, workload::Pod},
+    kubernetes::{kube_node::KubeNode, workload::Pod},
 };
 
 impl Case {

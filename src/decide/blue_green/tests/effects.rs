@@ -7,7 +7,7 @@ use crate::model::{
     blue_green::{hook::HookState, revision::Revision, status::BlueGreenPhase},
     cluster::OperationLock,
     fact::Fact,
-    kube::workload::{Pod, Workload},
+    kubernetes::workload::{Pod, Workload},
     names::PodName,
     run::{
         action::{Action, ColourPart, MemberChange},

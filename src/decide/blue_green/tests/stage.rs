@@ -17,7 +17,7 @@ use crate::model::{
         status::BlueGreenStatus,
     },
     fact::Fact,
-    kube::{
+    kubernetes::{
         volume::Volume,
         workload::{UpdateStrategy, Workload},
     },
@@ -261,7 +261,7 @@ pub(super) fn set(revision: &Revision, version: &str) -> Workload {
         replicas: 3,
         strategy: UpdateStrategy::OnDelete,
         ordered_ready: true,
-        retention: crate::model::kube::retention::ClaimRetention::default(),
+        retention: crate::model::kubernetes::retention::ClaimRetention::default(),
         image: Some(image(version)),
         current_revision: format!("prod-{version}"),
         update_revision: format!("prod-{version}"),

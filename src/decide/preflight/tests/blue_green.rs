@@ -14,7 +14,7 @@ use crate::model::{
     },
     check::finding::Verdict,
     fact::Fact,
-    kube::{
+    kubernetes::{
         room::{Limit, Quota, Room},
         volume::Volume,
     },

@@ -12,7 +12,7 @@ use crate::{
             storage::{Backing, Mount},
         },
         fact::Fact,
-        kube::service::{ACTIVE_LABEL, Service},
+        kubernetes::service::{ACTIVE_LABEL, Service},
         names::PodName,
         server::{
             backends::{Backend, Backends},

@@ -6,7 +6,7 @@ use crate::{
     model::{
         check::{finding::Verdict, waiver::Waiver},
         fact::Fact,
-        kube::{
+        kubernetes::{
             claim::{FoundClaim, MountedClaim},
             kube_node::KubeNode,
             workload::{Disruption, UpdateStrategy, Workload},

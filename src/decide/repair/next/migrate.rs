@@ -11,7 +11,7 @@ use crate::{
     },
     model::{
         config::store::{Store, StoreKind},
-        kube::workload::{ContainerState, Pod},
+        kubernetes::workload::{ContainerState, Pod},
         names::PodName,
         repair::{FileOperation, Goal, Migration, MountedStore, Stage, Step},
     },

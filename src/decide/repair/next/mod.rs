@@ -26,7 +26,7 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         assessment::ProblemId,
-        kube::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, Workload},
         names::{ClusterRef, PodName, PodRef},
         repair::{Claim, Contents, FileOperation, Goal, Options, Repair, SealKey, Step},
     },

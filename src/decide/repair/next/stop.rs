@@ -7,7 +7,7 @@ use crate::{
         repair::{removal, steps, survivor, temporary},
     },
     model::{
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::{PodName, PodRef},
         repair::{FileOperation, Goal, Repair, Step},
     },

@@ -8,7 +8,7 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         repair::{ClaimState, FileOperation, Goal, Restart, Step},
         server::raft::quorum,

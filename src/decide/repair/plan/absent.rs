@@ -11,7 +11,7 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        advice::command::Command, kube::workload::Workload, names::PodName, repair::Step,
+        advice::command::Command, kubernetes::workload::Workload, names::PodName, repair::Step,
         server::raft::quorum,
     },
 };

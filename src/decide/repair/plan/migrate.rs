@@ -21,7 +21,7 @@ use crate::{
             store::{Store, StoreKind},
         },
         image,
-        kube::chart_hold::switch_to_on_delete,
+        kubernetes::chart_hold::switch_to_on_delete,
         repair::{FoundStore, Goal, Migration, Scan, Stage, Step, Volume},
         version::Version,
         version_data::VersionData,

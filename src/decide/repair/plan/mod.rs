@@ -23,7 +23,7 @@ use crate::{
         advice::command::Command,
         assessment::Assessment,
         cluster::Cluster,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::PodName,
         observation::Observation,
         repair::{Goal, Method, Migration, Repair, Request, SealKey, Step, Volume},

@@ -17,7 +17,7 @@ use crate::{
         assessment::ProblemId,
         config::server_config::ServerConfig,
         fact::Fact,
-        kube::workload::Pod,
+        kubernetes::workload::Pod,
         names::PodName,
         repair::{Restart, Step},
         server::raft::quorum,

@@ -14,7 +14,7 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         assessment::{Problem, ProblemId},
-        kube::{
+        kubernetes::{
             chart_hold::{ALL_PODS, switch_to_on_delete},
             workload::Pod,
         },

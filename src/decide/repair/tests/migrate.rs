@@ -7,7 +7,7 @@ use crate::{
         advice::next_step::{self, NextStep},
         chart::{Chart, TemplateOwner},
         config::store::Store,
-        kube::workload::UpdateStrategy,
+        kubernetes::workload::UpdateStrategy,
         repair::{ClaimState, FileOperation, MountedStore, Stage},
     },
 };

@@ -7,7 +7,7 @@ use crate::{
     k8s::Kube,
     model::{
         cluster::Cluster,
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::{PodRef, Pool},
         run::{
             action::Hold,

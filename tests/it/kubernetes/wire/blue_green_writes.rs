@@ -9,7 +9,7 @@ use baoctl::{
             status::{BlueGreenPhase, BlueGreenStatus},
         },
         fact::Fact,
-        kube::{
+        kubernetes::{
             volume::Volume,
             workload::{UpdateStrategy, Workload},
         },
@@ -64,7 +64,7 @@ fn workload() -> Workload {
         replicas: 3,
         strategy: UpdateStrategy::OnDelete,
         ordered_ready: true,
-        retention: baoctl::model::kube::retention::ClaimRetention::default(),
+        retention: baoctl::model::kubernetes::retention::ClaimRetention::default(),
         image: None,
         current_revision: String::new(),
         update_revision: String::new(),

@@ -4,7 +4,7 @@ use baoctl::{
     k8s::{clusters, find_operator, serves_clusters, user},
     model::{
         fact::Fact,
-        kube::workload::{ContainerState, UpdateStrategy, Workload},
+        kubernetes::workload::{ContainerState, UpdateStrategy, Workload},
         names::{PodName, Pool},
         survey::Permission,
     },

@@ -3,7 +3,7 @@
 use baoctl::{
     k8s::Kube,
     model::{
-        kube::workload::Workload,
+        kubernetes::workload::Workload,
         names::{PodName, PodRef, Pool},
         run::action::Hold,
     },

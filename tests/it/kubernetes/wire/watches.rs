@@ -9,7 +9,7 @@ use std::{
 use baoctl::{
     k8s::{Access, Kube},
     model::{
-        kube::workload::{UpdateStrategy, Workload},
+        kubernetes::workload::{UpdateStrategy, Workload},
         names::{ClusterRef, Pool},
     },
     ports::{Checkpoints, Freshness, Workloads},

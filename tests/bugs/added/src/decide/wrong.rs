@@ -7,18 +7,7 @@ use super::{
     facts::{leadership, pod_failure},
     world::World,
 };
-use crate::{
-    bugs::{self, Bug},
-    model::{
-        kube::workload::{UpdateStrategy, Workload},
-        names::{PodRef, Pool},
-        run::{
-            action::{Action, ReleaseBy},
-            blocker::Blocker,
-            halt::{Halt, HaltReason},
-        },
-    },
-};
+use crate::{bugs::{self, Bug}, model::{kubernetes::workload::{UpdateStrategy, Workload}, names::{PodRef, Pool}, run::{action::{Action, ReleaseBy}, blocker::Blocker, halt::{Halt, HaltReason}}}};
 
 /// The operator's step-down timeout, which it counts from the start of the upgrade.
 const STEP_DOWN: Duration = Duration::from_secs(60);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::model::{
     config::setting::{ApiListener, Interface},
-    kube::workload::Pod,
+    kubernetes::workload::Pod,
 };
 
 pub(crate) const DEFAULT_PORT: u16 = 8200;

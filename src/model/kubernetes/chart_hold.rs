@@ -4,7 +4,7 @@ use serde_json::json;
 
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
-    kube::workload::{Pod, UpdateStrategy, Workload},
+    kubernetes::workload::{Pod, UpdateStrategy, Workload},
     names::ClusterRef,
 };
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{
     fact::Fact,
-    kube::{other_container::OtherContainer, retention::ClaimRetention, warning::Warning},
+    kubernetes::{other_container::OtherContainer, retention::ClaimRetention, warning::Warning},
     names::{PodName, PodRef, ResourceVersion},
 };
 

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 
-use crate::model::kube::warning::Warning;
+use crate::model::kubernetes::warning::Warning;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Runner {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::model::{config::change::Change, kube::probe::Probe, names::PodName};
+use crate::model::{config::change::Change, kubernetes::probe::Probe, names::PodName};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Replacement {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{kube::workload::Labels, names::PodRef};
+use crate::model::{kubernetes::workload::Labels, names::PodRef};
 
 /// The label that service registration sets to `"true"` on the leader's pod and to
 /// `"false"` on the others.

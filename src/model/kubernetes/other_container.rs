@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::kube::workload::ContainerState;
+use crate::model::kubernetes::workload::ContainerState;
 
 /// A container that keeps its pod from being Ready: an init container that has not completed
 /// successfully, or a sidecar that is not ready.
