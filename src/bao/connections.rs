@@ -26,7 +26,10 @@ use rustls_pki_types::CertificateDer;
 use tokio::{sync::Mutex, task::JoinHandle};
 
 use crate::{
-    model::names::{PodName, PodRef},
+    model::{
+        explanation::Explanation,
+        names::{PodName, PodRef},
+    },
     ports::PortError,
 };
 
@@ -91,7 +94,7 @@ struct Slot {
     turn: Rc<Mutex<()>>,
     idle: Option<Connection>,
     dialling: Option<Dialling>,
-    failed: Option<(Duration, String)>,
+    failed: Option<(Duration, Explanation)>,
 }
 
 /// The idle connections. A request takes its connection out of the pool, so cancelling the request
@@ -127,7 +130,7 @@ impl Connections {
     }
 
     /// Returns the error of the last dial if it is too recent to try again.
-    pub(super) fn reason_not_to_dial(&self, pod: &PodRef, now: Duration) -> Option<String> {
+    pub(super) fn reason_not_to_dial(&self, pod: &PodRef, now: Duration) -> Option<Explanation> {
         self.with(pod, |slot| match &slot.failed {
             Some((at, why)) if now.saturating_sub(*at) < DIAL_PAUSE => Some(why.clone()),
             _ => None,
@@ -158,7 +161,7 @@ impl Connections {
     }
 
     /// Records the time and error of a failed dial, or `None` after a success.
-    pub(super) fn dialled(&self, pod: &PodRef, failed: Option<(Duration, String)>) {
+    pub(super) fn dialled(&self, pod: &PodRef, failed: Option<(Duration, Explanation)>) {
         self.with(pod, |slot| slot.failed = failed);
     }
 

@@ -272,7 +272,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         connected: Result<Connection, PortError>,
     ) -> Result<Connection, PortError> {
         attempt.dialling = None;
-        let failed = connected.as_ref().err().map(ToString::to_string);
+        let failed = connected.as_ref().err().map(Into::into);
         let at = self.clock.monotonic();
         self.connections
             .dialled(attempt.pod, failed.map(|why| (at, why)));

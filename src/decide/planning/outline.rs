@@ -81,7 +81,7 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         }
         RunKind::CrOnly => draft.snapshot(),
         RunKind::Rolling | RunKind::Restart | RunKind::BlueGreen => {
-            draft.prepare(find_unheld(run, observed))
+            draft.prepare(find_unheld(run, observed));
         }
     }
     let rendering = rendering::due(run, observed, DriverChange::None);

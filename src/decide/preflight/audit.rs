@@ -3,13 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use super::{
-    Preflight, config::for_gap, is_before_point_of_no_return, is_irreversible, pending_spec,
-    print_policy,
-};
+use super::{Preflight, config::for_gap, is_irreversible, pending_spec, print_policy};
 use crate::{
     decide::{
-        facts::{downtime, leadership, versions::may_be_one_way},
+        facts::{downtime, leadership},
         trial::report,
     },
     model::{

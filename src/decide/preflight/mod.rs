@@ -181,7 +181,11 @@ fn is_before_point_of_no_return(preflight: &Preflight<'_>) -> bool {
 fn is_irreversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
     is_before_point_of_no_return(preflight)
-        || irreversible::may_be_one_way(&preflight.intent.versions, &run.from, &run.target.version)
+        || facts::versions::may_be_one_way(
+            &preflight.intent.versions,
+            &run.from,
+            &run.target.version,
+        )
 }
 
 /// Whether at least one finding stops the upgrade, and all that do are checks that could not be
