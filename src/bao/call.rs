@@ -308,7 +308,7 @@ mod tests {
         assert!(matches!(refused(500, "disk full"), PortError::Other(_)));
         assert_eq!(
             refusal(StatusCode::BAD_GATEWAY, b"<html>"),
-            PortError::other("status 502")
+            PortError::Other(Cause::Status(502).because("status 502"))
         );
     }
 }

@@ -630,9 +630,8 @@ async fn handshake<D: Dial>(
                 }
             }
             let error = no_tls(&error);
-            return Err(PortError::other(format!(
-                "{error}; the current CA in {source} does not verify it"
-            )));
+            let text = format!("{error}; the current CA in {source} does not verify it");
+            return Err(PortError::Other(error.cause().because(text)));
         }
         (result, _) => result.map_err(|error| no_tls(&error))?,
     };
