@@ -354,7 +354,7 @@ fn every_halt_reason_has_a_cause_and_a_remedy() {
     let schema = read(&root().join("docs/schema/document.json"));
     let schema: Value = serde_json::from_str(&schema).expect("JSON");
     let variants = schema["$defs"]["HaltReason"]["oneOf"].as_array();
-    let causes = schema["$defs"]["Halt"]["properties"]["cause"]["oneOf"].as_array();
+    let causes = schema["$defs"]["HaltCause"]["oneOf"].as_array();
     let mut reasons: Vec<&str> = variants
         .expect("the halt reasons")
         .iter()
