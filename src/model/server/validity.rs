@@ -1,33 +1,42 @@
 //! The period in which a certificate is valid.
+//!
+//! The TLS library verifies certificates, and only these two times are needed. x509-cert rejects a date before
+//! 1970, which Go writes if a program sets no `NotBefore`, so this module steps over the DER elements itself.
 
-use std::time::UNIX_EPOCH;
+use jiff::{SignedDuration, Timestamp, civil::DateTime, tz::TimeZone};
 
-use jiff::{SignedDuration, Timestamp};
-use x509_cert::{
-    certificate::{CertificateInner, Raw},
-    der::Decode as _,
-    time::Time,
-};
+const INTEGER: u8 = 0x02;
+const UTC_TIME: u8 = 0x17;
+const GENERALIZED_TIME: u8 = 0x18;
+const SEQUENCE: u8 = 0x30;
+const EXPLICIT_VERSION: u8 = 0xa0;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Validity {
     pub(crate) from: Timestamp,
-    /// The end of the year 9999 means "never expires" (RFC 5280, 4.1.2.5), and becomes the maximum timestamp.
+    /// The year 9999 means "never expires" (RFC 5280, 4.1.2.5) and becomes the maximum timestamp.
     pub(crate) until: Timestamp,
 }
 
 impl Validity {
     /// Reads a certificate in the DER encoding.
     pub(crate) fn of(certificate: &[u8]) -> Option<Self> {
-        // The raw profile accepts what TLS libraries accept, such as a serial number that is too long.
-        let certificate = CertificateInner::<Raw>::from_der(certificate).ok()?;
-        let validity = certificate.tbs_certificate().validity();
-        let timestamp = |time: Time| {
-            Timestamp::try_from(UNIX_EPOCH + time.to_unix_duration()).unwrap_or(Timestamp::MAX)
-        };
+        let (certificate, _) = expect(SEQUENCE, certificate)?;
+        let (mut fields, _) = expect(SEQUENCE, certificate)?;
+        if let Some((_, rest)) = expect(EXPLICIT_VERSION, fields) {
+            fields = rest;
+        }
+        let (_serial, fields) = expect(INTEGER, fields)?;
+        let (_algorithm, fields) = expect(SEQUENCE, fields)?;
+        let (_issuer, fields) = expect(SEQUENCE, fields)?;
+        let (validity, _) = expect(SEQUENCE, fields)?;
+
+        let (tag, not_before, rest) = element(validity)?;
+        let from = time(tag, not_before)?;
+        let (tag, not_after, _) = element(rest)?;
         Some(Self {
-            from: timestamp(validity.not_before),
-            until: timestamp(validity.not_after),
+            from,
+            until: time(tag, not_after)?,
         })
     }
 
@@ -36,6 +45,63 @@ impl Validity {
         const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
         self.until.duration_since(now) < WEEK.min(self.until.duration_since(self.from) / 10)
     }
+}
+
+/// If the first element has this tag, returns its content and the remaining input.
+fn expect(tag: u8, input: &[u8]) -> Option<(&[u8], &[u8])> {
+    element(input)
+        .filter(|(found, ..)| *found == tag)
+        .map(|(_, content, rest)| (content, rest))
+}
+
+/// Tag and content of the first element, and what follows it.
+fn element(input: &[u8]) -> Option<(u8, &[u8], &[u8])> {
+    let (&tag, input) = input.split_first()?;
+    let (&first, mut input) = input.split_first()?;
+    let mut length = usize::from(first);
+    if first >= 0x80 {
+        let octets = usize::from(first & 0x7f);
+        if octets == 0 || octets > 4 {
+            return None;
+        }
+        let (long, rest) = input.split_at_checked(octets)?;
+        length = long
+            .iter()
+            .fold(0, |length, octet| (length << 8) | usize::from(*octet));
+        input = rest;
+    }
+    let (content, rest) = input.split_at_checked(length)?;
+    Some((tag, content, rest))
+}
+
+/// Parses a time in either form that RFC 5280 allows: `UTCTime` or `GeneralizedTime`, ending in
+/// `Z`.
+fn time(tag: u8, text: &[u8]) -> Option<Timestamp> {
+    let digits = text.strip_suffix(b"Z")?;
+    if !digits.iter().all(u8::is_ascii_digit) {
+        return None;
+    }
+    let (year, rest) = match (tag, digits.len()) {
+        (UTC_TIME, 12) => {
+            let year = number(&digits[..2]);
+            (year + if year < 50 { 2000 } else { 1900 }, &digits[2..])
+        }
+        (GENERALIZED_TIME, 14) => (number(&digits[..4]), &digits[4..]),
+        _ => return None,
+    };
+    if year == 9999 {
+        return Some(Timestamp::MAX);
+    }
+    let part = |at: usize| i8::try_from(number(&rest[at..at + 2])).ok();
+    let moment = DateTime::new(year, part(0)?, part(2)?, part(4)?, part(6)?, part(8)?, 0).ok()?;
+    TimeZone::UTC.to_timestamp(moment).ok()
+}
+
+/// The value of at most four digits.
+fn number(digits: &[u8]) -> i16 {
+    digits
+        .iter()
+        .fold(0, |value, digit| value * 10 + i16::from(digit - b'0'))
 }
 
 #[cfg(test)]
@@ -69,6 +135,41 @@ mod tests {
                 "{left} of {lifetime} minutes"
             );
         }
+    }
+
+    #[test]
+    fn utc_time_and_generalized_time_are_parsed() {
+        assert_eq!(
+            time(UTC_TIME, b"491231235959Z"),
+            Some(at("2049-12-31T23:59:59Z"))
+        );
+        assert!(time(GENERALIZED_TIME, b"00010101000000Z").is_some());
+        assert_eq!(
+            time(UTC_TIME, b"500101000000Z"),
+            Some(at("1950-01-01T00:00:00Z"))
+        );
+        assert_eq!(
+            time(GENERALIZED_TIME, b"20500101000000Z"),
+            Some(at("2050-01-01T00:00:00Z"))
+        );
+        assert_eq!(
+            time(GENERALIZED_TIME, b"99991231235959Z"),
+            Some(Timestamp::MAX)
+        );
+    }
+
+    #[test]
+    fn malformed_times_are_rejected() {
+        for text in [
+            &b"2050010100000Z"[..],
+            b"20500101000000",
+            b"20501301000000Z",
+            b"Z",
+            b"",
+        ] {
+            assert_eq!(time(GENERALIZED_TIME, text), None);
+        }
+        assert_eq!(time(UTC_TIME, b"20500101000000Z"), None);
     }
 
     #[test]
@@ -133,6 +234,8 @@ mod tests {
             bytes.truncate(usize::from(cut) % bytes.len());
             not_after(&bytes);
             not_after(&any);
+            time(UTC_TIME, &any);
+            time(GENERALIZED_TIME, &any);
             Ok(())
         })
         .expect("no panic");
