@@ -176,11 +176,13 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
         // Also try the Helm chart after `Forbidden`, because its users need no permission on
         // OpenBaoClusters.
         let may_be_chart = matches!(error, PortError::NotFound(_) | PortError::Forbidden(_));
-        if may_be_chart
-            && (self.kind, self.api_group) == (None, None)
-            && let Some(cluster) = self.by_chart().await
-        {
-            return Ok(cluster);
+        if may_be_chart && (self.kind, self.api_group) == (None, None) {
+            match Box::pin(self.first_reads.read(&self.clock, || kube.go_by_chart())).await {
+                Ok(Some(cluster)) => return Ok(cluster),
+                // A StatefulSet that could not be read may exist.
+                Err(unread) if unread.is_transient() => return Err(self.server.unread(unread)),
+                Ok(None) | Err(_) => {}
+            }
         }
         Err(match error {
             PortError::NotFound(_) => self.not_found().await,

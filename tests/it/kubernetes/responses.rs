@@ -9,7 +9,10 @@ use serde_json::json;
 
 use crate::{
     kubernetes::login::{PATIENT, client, send},
-    support::mock_api::{MockApi, Reply},
+    support::{
+        mock_api::{MockApi, Reply},
+        program::baoctl,
+    },
 };
 
 #[tokio::test]
@@ -55,4 +58,22 @@ async fn a_response_larger_than_64_mib_is_rejected() {
     let client = client(&api.kubeconfig("{}"), Duration::from_secs(600)).await;
     let error = send(&client, "GET /x").await.expect_err("endless");
     assert!(error.contains("larger than 64 MiB"), "{error}");
+}
+
+#[test]
+fn a_chart_cluster_that_cannot_be_read_is_not_reported_as_missing() {
+    let api = MockApi::start("unread-chart", |request| {
+        Reply::Status(if request.line.contains("/statefulsets") {
+            504
+        } else {
+            404
+        })
+    });
+    let output = baoctl(&format!(
+        "status prod -n vault --kubeconfig {}",
+        api.kubeconfig("{}")
+    ));
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(10), "{error}");
+    assert!(!error.contains("has no cluster"), "{error}");
 }
