@@ -478,6 +478,6 @@ impl<T, C> Session<T, C> {
 pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
     migration::obstacle(cluster).map_or(Ok(()), |(message, steps)| {
         let error = Error::new(ExitCode::PreflightFailed, message).steps(steps);
-        Err(error.hint("This command changed nothing"))
+        Err(error.steps([NextStep::unchanged("")]))
     })
 }
