@@ -25,10 +25,19 @@ pub(super) async fn refresh<C: Clock + 'static>(
     );
     let mut has_changed = false;
     let observed = &reading.first.observed;
-let pods = observed.user_managed().and(observed.voters.known()).into_iter().flat_map(|it| &it.pods);
-for pod in pods.map(|it| &it.pod) {
-let mut changes = reading.evidence.pending.changes().into_iter().filter(|it| it.0 == *pod);
-if changes.all(|it| matches!(it.1, PendingChange::Nothing | PendingChange::Labels(_)))
+    let pods = observed
+        .user_managed()
+        .and(observed.voters.known())
+        .into_iter()
+        .flat_map(|it| &it.pods);
+    for pod in pods.map(|it| &it.pod) {
+        let mut changes = reading
+            .evidence
+            .pending
+            .changes()
+            .into_iter()
+            .filter(|it| it.0 == *pod);
+        if changes.all(|it| matches!(it.1, PendingChange::Nothing | PendingChange::Labels(_)))
             && !assessment.to_cure.contains(&pod.name)
             && assessment
                 .condition_of(&pod.name)

@@ -133,7 +133,7 @@ pub(super) fn check(
         .or_else(|| Some(scaling?.check(others)))
     {
         let has_failed = others.iter().any(|it| it.id == ID && it.verdict.stops());
-        if !has_failed && !preflight.intent.waives(&Waiver::IgnoreCheck(ID)) {
+        if !has_failed && !preflight.waives(&Waiver::IgnoreCheck(ID)) {
             findings.push(finding);
         }
         if pending.restarts() == 0 && !pending.changes_template() {

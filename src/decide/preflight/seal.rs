@@ -205,7 +205,7 @@ pub(super) fn namespaces(preflight: &Preflight<'_>) -> Finding {
     let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
     let own = format!("these namespaces have their own seal: {}", paths.join(", "));
     let is_unwatched =
-        doubt::stops_needed_server(preflight) && !preflight.intent.waives(&Waiver::WaitForUnseal);
+        doubt::stops_needed_server(preflight) && !preflight.waives(&Waiver::WaitForUnseal);
     if is_unwatched && namespaces.iter().any(|it| !it.is_sealed) {
         Finding::fail(ID, format!("{own}; the restart would seal them"))
             .steps(without_key_holders(preflight))
