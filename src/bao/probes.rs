@@ -13,20 +13,7 @@ use super::{
     transport::Transport,
     wire::{Errors, clean},
 };
-use crate::{
-    model::{
-        config::seal_service::{self, SealTest},
-        evidence::SealReport,
-        explanation::Explanation,
-        kubernetes::{
-            probe::{Probe, Target},
-            workload::Pod,
-        },
-        repair::Marker,
-        server::backends::{MountState, NamespaceSeal},
-    },
-    ports::{Clock, PortError, Probes, within_or},
-};
+use crate::{model::{config::seal_service::{self, SealTest}, evidence::SealReport, explanation::{Explanation, Cause}, kubernetes::{probe::{Probe, Target}, workload::Pod}, repair::Marker, server::backends::{MountState, NamespaceSeal}}, ports::{Clock, PortError, Probes, within_or}};
 
 const SEAL_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -144,7 +131,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             ))
         };
         match (error, self.external_seal()) {
-            (PortError::Other(why), Some(seal)) if why.contains("verification") => {
+            (PortError::Other(why), Some(seal)) if why.cause() == Cause::Invalid => {
                 PortError::Other(hint(why, seal))
             }
             (PortError::NoAnswer(why), Some(seal)) => PortError::NoAnswer(hint(why, seal)),

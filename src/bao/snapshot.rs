@@ -13,14 +13,7 @@ use std::{
 
 use futures::StreamExt;
 
-use crate::{
-    bao::{
-        archive::{ArchiveError, Verified, Verifier},
-        transport::Chunks,
-    },
-    model::run::record::SnapshotRecord,
-    ports::{Clock, PortError, within_or},
-};
+use crate::{bao::{archive::{ArchiveError, Verified, Verifier}, transport::Chunks}, model::{run::record::SnapshotRecord, explanation::Cause}, ports::{Clock, PortError, within_or}};
 
 /// The largest error body that is read.
 const LARGEST_ERROR: usize = 64 << 10;
@@ -216,7 +209,7 @@ pub(super) async fn save(
     let verified = partial
         .verified(clock)
         .await
-        .map_err(|error| PortError::other(format!("the snapshot failed verification: {error}")))?;
+        .map_err(|error| PortError::Other(Cause::Invalid.because(format!("the snapshot failed verification: {error}"))))?;
     if verified.index < at_least {
         return Err(PortError::other(format!(
             "the snapshot ends at Raft index {}, but must reach at least {at_least}",
