@@ -31,12 +31,7 @@ pub(super) async fn refresh<C: Clock + 'static>(
         .into_iter()
         .flat_map(|it| &it.pods);
     for pod in pods.map(|it| &it.pod) {
-        let mut changes = reading
-            .evidence
-            .pending
-            .changes()
-            .into_iter()
-            .filter(|it| it.0 == *pod);
+        let mut changes = reading.evidence.pending.changes().filter(|it| it.0 == pod);
         if changes.all(|it| matches!(it.1, PendingChange::Nothing | PendingChange::Labels(_)))
             && !assessment.to_cure.contains(&pod.name)
             && assessment
