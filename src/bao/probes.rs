@@ -13,7 +13,20 @@ use super::{
     transport::Transport,
     wire::{Errors, clean},
 };
-use crate::{model::{config::seal_service::{self, SealTest}, evidence::SealReport, explanation::{Explanation, Cause}, kubernetes::{probe::{Probe, Target}, workload::Pod}, repair::Marker, server::backends::{MountState, NamespaceSeal}}, ports::{Clock, PortError, Probes, within_or}};
+use crate::{
+    model::{
+        config::seal_service::{self, SealTest},
+        evidence::SealReport,
+        explanation::{Cause, Explanation},
+        kubernetes::{
+            probe::{Probe, Target},
+            workload::Pod,
+        },
+        repair::Marker,
+        server::backends::{MountState, NamespaceSeal},
+    },
+    ports::{Clock, PortError, Probes, within_or},
+};
 
 const SEAL_TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -18,7 +18,21 @@ use super::{
     snapshot::CHUNK,
     transport::{RepairTransport, Transport},
 };
-use crate::{model::{kubernetes::{probe::Probe, workload::Pod}, repair::Contents, server::node::NodeView, trial::Skeleton, explanation::Cause}, ports::{BaoNodes as _, Clock, PortError, Probes as _, repair::{RepairNodes as _, TemporaryRoot}, trial::TrialServer, within}};
+use crate::{
+    model::{
+        explanation::Cause,
+        kubernetes::{probe::Probe, workload::Pod},
+        repair::Contents,
+        server::node::NodeView,
+        trial::Skeleton,
+    },
+    ports::{
+        BaoNodes as _, Clock, PortError, Probes as _,
+        repair::{RepairNodes as _, TemporaryRoot},
+        trial::TrialServer,
+        within,
+    },
+};
 
 /// Archives the entries that the filter has kept.
 fn archive(state: &[u8]) -> io::Result<Skeleton> {
@@ -63,8 +77,11 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         leader: &Pod,
         progress: &dyn Fn(u64),
     ) -> Result<Skeleton, PortError> {
-        let invalid =
-            |error| PortError::Other(Cause::Invalid.because(format!("the snapshot failed verification: {error}")));
+        let invalid = |error| {
+            PortError::Other(
+                Cause::Invalid.because(format!("the snapshot failed verification: {error}")),
+            )
+        };
         let mut chunks = self.open_snapshot(leader).await?;
         let mut verifier = Verifier::filtering();
         let clock = self.tokens.clock();

@@ -13,7 +13,14 @@ use std::{
 
 use futures::StreamExt;
 
-use crate::{bao::{archive::{ArchiveError, Verified, Verifier}, transport::Chunks}, model::{run::record::SnapshotRecord, explanation::Cause}, ports::{Clock, PortError, within_or}};
+use crate::{
+    bao::{
+        archive::{ArchiveError, Verified, Verifier},
+        transport::Chunks,
+    },
+    model::{explanation::Cause, run::record::SnapshotRecord},
+    ports::{Clock, PortError, within_or},
+};
 
 /// The largest error body that is read.
 const LARGEST_ERROR: usize = 64 << 10;
@@ -206,10 +213,11 @@ pub(super) async fn save(
     // (O10).
     drop(chunks);
     partial.write(piece, clock).await?;
-    let verified = partial
-        .verified(clock)
-        .await
-        .map_err(|error| PortError::Other(Cause::Invalid.because(format!("the snapshot failed verification: {error}"))))?;
+    let verified = partial.verified(clock).await.map_err(|error| {
+        PortError::Other(
+            Cause::Invalid.because(format!("the snapshot failed verification: {error}")),
+        )
+    })?;
     if verified.index < at_least {
         return Err(PortError::other(format!(
             "the snapshot ends at Raft index {}, but must reach at least {at_least}",

@@ -28,13 +28,15 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
+        config::pending_spec::PendingSpec,
         exit_code::ExitCode,
         fact::Fact,
         kubernetes::chart_hold::ChartHold,
+        names::Pool,
         repair::Repair,
         run::{intent::DriverChange, pause::PauseRequest},
     },
-    ports::{Checkpoints as _, Clock, PortError},
+    ports::{Checkpoints as _, Clock, Freshness, Inspection, PortError, Workloads as _},
     ui::{
         Format, Screen,
         audience::Audience,
@@ -289,7 +291,10 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             let templates = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
             refuse_to_unpause(&cluster, &templates)?;
             if !accepts_spec {
-                refuse_doubtful_spec(&cluster, &kubernetes.kube.pending_spec(&[]))?;
+                refuse_doubtful_spec(
+                    &cluster,
+                    &Box::pin(read_pending_spec(kubernetes, &cluster)).await?,
+                )?;
             }
         }
         hold::end(kubernetes).await?;
@@ -305,6 +310,29 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             ended => return ended.map_err(Error::from),
         }
     }
+}
+
+/// Only the servers' configuration shows whether a changed field changes their seal or an audit device.
+async fn read_pending_spec<C: Clock + Clone + 'static>(
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+) -> Result<PendingSpec, Error> {
+    let pending = kubernetes.kube.pending_spec(&[]);
+    if !["spec.audit", "spec.unseal"]
+        .iter()
+        .any(|it| pending.fields.contains(*it))
+    {
+        return Ok(pending);
+    }
+    let kube = kubernetes.with_deadlines();
+    let servers = match kube
+        .workload(cluster, Pool::Voters, Freshness::Fresh)
+        .await?
+    {
+        Some(voters) => kube.servers(cluster, &voters, Inspection::Objects).await?,
+        None => Vec::new(),
+    };
+    Ok(kubernetes.kube.pending_spec(&servers))
 }
 
 /// Waits if the API server was overloaded or unavailable. A conflict is retried immediately.

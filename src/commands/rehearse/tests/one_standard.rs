@@ -265,3 +265,19 @@ fn a_read_only_role_checks_an_operator_cluster_and_names_what_it_omits() {
         }
     });
 }
+
+#[test]
+fn resume_does_not_hand_another_seal_of_three_servers_to_the_operator() {
+    let mut cluster =
+        Cluster::new("name: seal\nto: 2.6.2\ncluster: { version: 2.6.2, replicas: 3 }\n");
+    cluster.wait(Duration::from_secs(5));
+    cluster.request_pause();
+    let spec = json!({ "spec": { "unseal": { "type": "awskms" } } });
+    cluster.patch(RESOURCE, spec, "kubectl");
+    cluster.paste("baoctl resume prod -n vault --yes");
+    assert!(
+        cluster.report().contains("change to spec.unseal"),
+        "{}",
+        cluster.report()
+    );
+}
