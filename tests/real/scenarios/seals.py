@@ -102,7 +102,9 @@ def production(ctx: Context) -> Entry:
         check(set(failures) == {"version.removed-seal", "version.removed-plugins"}, f"the failures: {failures}")
         config = "".join(_printed_settings(steps, cloud) for steps in failures.values())
         user.preview(extra_config=config, plugin_volume=True)
-        check(not (changes := [it for it in audit.changes() if "token" not in str(it)]), f"preflight wrote: {changes}")
+        allowed = ("token", f"create /api/v1/namespaces/{NAMESPACE}/pods?", "/pods/baoctl-prod-trial")
+        changes = [it for it in audit.changes() if not any(part in str(it) for part in allowed)]
+        check(not changes, f"preflight wrote: {changes}")
 
         cluster.helm_upgrade(image_of(NEW))
         problems = user.run("status", "--check", expect=5)["assessment"]["problems"]

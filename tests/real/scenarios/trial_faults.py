@@ -73,8 +73,8 @@ def unwritable_audit_file(ctx: Context) -> Entry:
         expect(result, "fail", "permission denied")
 
         cluster.helm_upgrade(image_of(NEW), extra_config=bad)
+        expect(user.run("preflight", *IRREVERSIBLE, expect=REFUSED), "fail", "permission denied")
         audit = Audit(ctx.stack, PLAIN_ADMIN)
-        user.run("preflight", *IRREVERSIBLE)
         plan = user.upgrade(*IRREVERSIBLE, "--dry-run")["plan"]
         check(POD in str(plan["steps"][0]), f"the plan begins with {plan['steps'][0]}")
         check(not (changes := audit.changes()), f"a read-only command wrote: {changes}")
@@ -110,7 +110,7 @@ def kms(ctx: Context) -> Entry:
         cluster = user.cluster
         with untouched(cluster):
             requests = len(cloud.clients)
-            user.run("preflight", "--to", "2.6.3", "--allow-downtime")
+            user.run("preflight", "--to", "2.6.3", "--allow-downtime", "--no-trial")
             user.upgrade(*RESTART, "--dry-run")
             check(len(cloud.clients) == requests, "a read-only command made the leader use its seal")
             cloud.denied = ("Decrypt",)
