@@ -64,6 +64,10 @@ rules:
   - apiGroups: [""]
     resources: [resourcequotas]
     verbs: [list]
+  # to show each run in kubectl describe
+  - apiGroups: [""]
+    resources: [events]
+    verbs: [create, patch]
   # to show why baoctl's CronJob starts no run
   - apiGroups: [batch]
     resources: [cronjobs]

@@ -9,7 +9,7 @@ impl TargetArgs {
     ///
     /// `typed` is true if `-n` was on the command line. A namespace prefix that conflicts with `-n`
     /// is an error. If the namespace came from the environment, the prefix overrides it.
-    pub(super) fn settle_cluster(
+    pub(crate) fn settle_cluster(
         &mut self,
         written: Option<&mut String>,
         typed: bool,

@@ -249,10 +249,12 @@ pub enum Command {
     /// Print the events of a recorded run
     #[command(display_order = 24)]
     Replay(ReplayArgs),
-    /// Show the result of a recorded run
+    /// List the last runs of a cluster, or show the result of a recorded run
     ///
-    /// Supports every format of --output.
-    #[command(display_order = 23)]
+    /// With a cluster, this lists who has run what, when, and with which waivers.
+    /// It supports every format of --output.
+    #[command(display_order = 23, mut_arg("run", |it| it.value_name("CLUSTER|RUN").help(
+"Cluster, run ID, or an event file from --record or -o ndjson. Defaults to this machine's last run")))]
     Report(ReplayArgs),
     /// Collect status, objects and logs in one archive, with credentials redacted
     ///

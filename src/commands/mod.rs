@@ -21,6 +21,7 @@ mod snapshot_trial;
 mod status;
 mod storage_values;
 mod support_bundle;
+mod trace;
 mod trial;
 mod upgrade;
 mod verify;
@@ -128,7 +129,7 @@ fn dispatch(cli: &Cli, versions: &VersionData, screen: Screen) -> Result<ExitCod
         Command::Completions(arguments) => completions::run(arguments),
         Command::Version => version::run(screen),
         Command::Replay(arguments) => recordings::replay(screen, arguments),
-        Command::Report(arguments) => recordings::report(screen, arguments),
+        Command::Report(arguments) => recordings::report(cli, screen, arguments),
         Command::Rbac(arguments) if arguments.self_init => {
             wait_for(rbac::self_init(target, screen, arguments))
         }

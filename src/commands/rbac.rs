@@ -303,15 +303,18 @@ impl Account {
         if self.holds_rollout && purpose.writes() {
             grants.allow_hold(cluster);
         }
-        let has_trial = purpose.writes() && purpose != Purpose::Pause;
+        let starts_runs = purpose.writes() && purpose != Purpose::Pause;
         let is_chart = kind != ClusterKind::OpenBaoCluster && purpose == purpose.base();
-        if has_trial || is_chart && purpose == Purpose::Status {
+        if starts_runs || is_chart && purpose == Purpose::Status {
             grants.allow_comparison();
+        }
+        if starts_runs {
+            grants.allow_events();
         }
         if is_chart && purpose != Purpose::Pause {
             grants.allow_cron_jobs();
         }
-        if has_trial && !self.omits_trial {
+        if starts_runs && !self.omits_trial {
             grants.allow_trial(cluster);
             if is_chart {
                 grants.allow_update_in_place(cluster);

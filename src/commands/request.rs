@@ -24,13 +24,16 @@ use crate::{
     },
     decide::run_choice::{
         ColourGoal, ColourOptions, Goal,
-        policy::{Consent, EndsPause, Policy},
+        policy::{EndsPause, Policy},
     },
     error::Error,
     model::{
         check::{CheckId, waiver::Waiver},
         exit_code::ExitCode,
-        run::intent::{DriverChange, OrderChoice},
+        run::{
+            consent::Consent,
+            intent::{DriverChange, OrderChoice},
+        },
         version_data::VersionData,
     },
     ui::{Screen, prompt},

@@ -19,7 +19,9 @@ mod replacement;
 mod result_store;
 mod run_record;
 mod server_config;
+mod side_lease;
 mod support;
+mod trace;
 mod trial;
 mod workload;
 

@@ -1,41 +1,30 @@
-//! Keeps what unattended commands have found in annotations of the Lease `baoctl-<cluster>.result`. Every
-//! released Role can write a Lease, and a write to this one cannot conflict with the holder of the lock.
+//! Keeps what unattended commands have found in annotations of the Lease `baoctl-<cluster>.result`.
 
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    coordination::v1::Lease,
     core::v1::{ConfigMap, Pod},
 };
 use kube::{ResourceExt as _, api::ListParams, core::Selector};
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{Value, json};
+use serde_json::json;
 
-use super::{adapter::Kube, client::wire};
+use super::adapter::Kube;
 use crate::{
-    model::{run::last_result::Objects, text::sanitize::sanitized},
-    ports::{Clock, PortError, WriteMode},
+    model::{run::last_result::Objects, text::sanitize::sanitize_json},
+    ports::{Clock, PortError},
 };
 
+const SUFFIX: &str = "result";
 const LONGEST_TEXT: usize = 2000;
 
 impl<C: Clock + 'static> Kube<C> {
-    fn result_name(&self) -> String {
-        format!("{}.result", self.lease_name())
-    }
-
-    async fn result_lease(&self) -> Result<Option<Lease>, PortError> {
-        let name = self.result_name();
-        let path = format!("{}/{name}", self.leases_path());
-        wire::get(&self.own, &format!("lease {name}"), &path).await
-    }
-
     /// An annotation that cannot be parsed counts as missing, so the next command replaces it.
     pub(crate) async fn stored_result<T: DeserializeOwned>(
         &self,
         annotation: &str,
     ) -> Result<Option<T>, PortError> {
-        let lease = self.result_lease().await?;
-        Ok(lease.and_then(|it| parsed(it.annotations().get(annotation)?)))
+        let annotations = self.side_annotations(SUFFIX).await?;
+        Ok(annotations.get(annotation).and_then(|it| parsed(it)))
     }
 
     /// Returns `None` if the cluster has no StatefulSet and ConfigMap of its own name, or they cannot be read.
@@ -62,48 +51,20 @@ impl<C: Clock + 'static> Kube<C> {
         value: &T,
         is_current: impl FnOnce(&T) -> bool,
     ) -> Result<(), PortError> {
-        let name = self.result_name();
-        let stored = self.result_lease().await?;
-        let earlier = stored
-            .as_ref()
-            .and_then(|it| parsed(it.annotations().get(annotation)?));
-        if earlier.as_ref().is_some_and(is_current) {
-            return Ok(());
-        }
-        let is_new = stored.is_none();
-        let mut lease = stored.unwrap_or_default();
-        lease.metadata.name = Some(name.clone());
-        lease.metadata.managed_fields = None;
-        let owner = "app.kubernetes.io/managed-by".to_owned();
-        lease.labels_mut().insert(owner, "baoctl".to_owned());
-        let text = json!(value).to_string();
-        lease.annotations_mut().insert(annotation.to_owned(), text);
-        let what = format!("lease {name}");
-        let all = self.leases_path();
-        let body = json!(lease);
-        let _: Lease = if is_new {
-            wire::create(&self.own, &what, &all, &body, WriteMode::Real).await?
-        } else {
-            let path = format!("{all}/{name}");
-            wire::replace(&self.own, &what, &path, &body, WriteMode::Real).await?
-        };
-        Ok(())
+        self.edit_side_annotations(SUFFIX, |annotations| {
+            let earlier = annotations.get(annotation).and_then(|it| parsed(it));
+            if !earlier.as_ref().is_some_and(is_current) {
+                annotations.insert(annotation.to_owned(), json!(value).to_string());
+            }
+        })
+        .await
     }
 }
 
 fn parsed<T: DeserializeOwned>(text: &str) -> Option<T> {
     let mut value = serde_json::from_str(text).ok()?;
-    sanitize(&mut value);
+    sanitize_json(&mut value, LONGEST_TEXT);
     serde_json::from_value(value).ok()
-}
-
-fn sanitize(value: &mut Value) {
-    match value {
-        Value::String(text) => *text = sanitized(text, LONGEST_TEXT),
-        Value::Array(items) => items.iter_mut().for_each(sanitize),
-        Value::Object(fields) => fields.values_mut().for_each(sanitize),
-        _ => {}
-    }
 }
 
 #[cfg(test)]

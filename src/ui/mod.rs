@@ -10,6 +10,7 @@ mod disagreement;
 pub mod document;
 mod event_filter;
 pub(crate) mod fleet;
+mod history;
 pub mod invariant_list;
 pub mod junit;
 mod lists;

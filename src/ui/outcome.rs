@@ -44,6 +44,7 @@ pub fn success(out: &mut dyn Write, look: Look, result: &Document) -> io::Result
         Document::FleetReport(report) => super::fleet::table(out, look, report),
         Document::TargetList(list) => lists::targets(out, look, list),
         Document::SupportBundle(bundle) => lists::bundle(out, look, bundle),
+        Document::RunHistory(history) => super::history::write(out, look, history),
         Document::VersionInfo(info) => lists::version(out, look, info),
     }?;
     for line in result.version_data().iter().flat_map(|it| it.lines()) {

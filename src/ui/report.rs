@@ -221,6 +221,7 @@ fn command(document: &Document, told: bool) -> Case {
         ),
         Document::UpgradeStatus(_) | Document::ClusterList(_) => ("status", None, None),
         Document::RehearsalReport(_) => ("rehearse", None, None),
+        Document::RunHistory(_) => ("report", None, None),
         Document::SupportBundle(_) => ("support-bundle", None, None),
         Document::FleetReport(report) => {
             ("fleet", Some(report.summary()), Some(report.seconds * 1000))

@@ -46,6 +46,7 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
         .map(|it| ("note", Tone::Notice, it.clone()));
     for (name, tone, value) in facts(look, status, problems)
         .into_iter()
+        .chain(last_run(status))
         .chain(assessment.last_result.as_ref().map(last_result))
         .chain(others)
         .chain(notes)
@@ -96,6 +97,16 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
         Steps::of(next_steps, []).write(out, look, "  ", "    ")?;
     }
     Steps::of(&status.next_steps, &status.next).section(out, look, "Next")
+}
+
+/// An unfinished run has its own line.
+fn last_run(status: &UpgradeStatus) -> Option<(&'static str, Tone, String)> {
+    let last = status.last_run.as_ref()?;
+    if status.run.as_ref().map(|it| &it.id) == last.id.as_ref() {
+        return None;
+    }
+    let (tone, text) = super::history::summary(last);
+    Some(("last run", tone, text))
 }
 
 fn last_result(result: &LastResult) -> (&'static str, Tone, String) {

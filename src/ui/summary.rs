@@ -133,6 +133,7 @@ fn title(document: &Document) -> String {
         | Document::CheckList(_)
         | Document::ClusterList(_)
         | Document::SupportBundle(_)
+        | Document::RunHistory(_)
         | Document::FleetReport(_)
         | Document::TargetList(_) => (None, None, None),
     };

@@ -8,7 +8,7 @@ use tokio::sync::mpsc::Receiver;
 use super::suggestions::Suggestions;
 use crate::{
     bao::Transport,
-    commands::{connect::session::Session, shown},
+    commands::{connect::session::Session, shown, trace::Trace},
     error::Error,
     event::Event,
     model::{advice::next_step::NextStep, exit_code::ExitCode, names::PodName},
@@ -30,6 +30,7 @@ pub(crate) struct Show {
     pub(crate) missing_flags: Rc<OnceCell<Vec<String>>>,
     /// The pods that the command's runs have replaced.
     pub(crate) replaced: BTreeSet<PodName>,
+    pub(in crate::commands) trace: Trace,
 }
 
 impl Show {
@@ -45,6 +46,7 @@ impl Show {
             result: UpgradeResult::new(ExitCode::Ok),
             missing_flags: Rc::default(),
             replaced: BTreeSet::new(),
+            trace: Trace::default(),
         }
     }
 
@@ -83,7 +85,7 @@ impl Show {
     }
 
     /// Passes the queued events to the renderer without waiting for more.
-    fn drain(&mut self) {
+    pub(crate) fn drain(&mut self) {
         while let Some(event) = self
             .receiver
             .as_mut()
@@ -95,6 +97,7 @@ impl Show {
 
     fn take(&mut self, event: Event) {
         self.result.record(&event);
+        self.trace.observe(&event);
         if let Err(error) = self.renderer.event(&self.suggestions.event(event)) {
             // Dropping the receiver signals the run to stop at its next safe point.
             tracing::debug!(%error, "the screen is gone");

@@ -1,5 +1,6 @@
 //! `baoctl replay` and `baoctl report`: show a recorded run.
 
+mod history;
 mod reader;
 
 use std::path::{Path, PathBuf};
@@ -7,10 +8,10 @@ use std::path::{Path, PathBuf};
 use self::reader::read;
 use super::{
     output::recording::{folder, kept},
-    shown,
+    shown, wait_for,
 };
 use crate::{
-    cli::reports::ReplayArgs,
+    cli::{Cli, reports::ReplayArgs},
     error::Error,
     model::exit_code::ExitCode,
     ui::{Progress, Screen},
@@ -32,9 +33,15 @@ pub(super) fn replay(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode,
     shown(renderer.close(&result), ExitCode::Ok)
 }
 
-/// Prints only the result of the run.
-pub(super) fn report(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
-    let (_, result) = read(&found(arguments)?)?;
+/// Prints only the result of the run, or the history of a cluster.
+pub(super) fn report(cli: &Cli, screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
+    let file = match (found(arguments), &arguments.run) {
+        (Err(_), Some(name)) if history::can_be_cluster(name) => {
+            return wait_for(history::list(cli, screen, name));
+        }
+        (file, _) => file?,
+    };
+    let (_, result) = read(&file)?;
     shown(screen.present(&result), ExitCode::Ok)
 }
 
@@ -58,6 +65,9 @@ fn found(arguments: &ReplayArgs) -> Result<PathBuf, Error> {
             |run| format!("no recording of run {run:?}"),
         );
         let message = format!("{what} was found in {}", folder.display());
-        Error::new(ExitCode::Usage, message).hint("Pass a file written by --record or -o ndjson")
+        Error::new(ExitCode::Usage, message).hint(
+            "Pass a file written by --record or -o ndjson. With `report`, a cluster's name lists \
+             the runs of every machine",
+        )
     })
 }

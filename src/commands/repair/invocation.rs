@@ -20,6 +20,7 @@ use crate::{
         preflight::{refusal::refusal, unseal_test},
         process::input,
         snapshot,
+        trace::Trace,
         trial::{self, LeaderAccess, Planned},
     },
     decide::{
@@ -53,6 +54,7 @@ pub(super) struct Invocation<'a, T, C> {
     pub(super) suggestions: RefCell<Suggestions>,
     /// The value of `rbac --for` that prints the permissions of this repair.
     pub(super) role: Cell<&'static str>,
+    pub(super) trace: Trace,
 }
 
 pub(super) struct Ending {
@@ -145,6 +147,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         if let Some(trial) = &trial {
             warnings.extend(Box::pin(self.try_first(trial, &view, &stop)).await?);
         }
+        self.trace
+            .expect(self.describe(Some(&plan.repair), is_resumed));
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
@@ -159,13 +163,15 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                 }
                 Err(failure) => Box::pin(self.halted(failure, &[])).await,
             };
+        let report = report(record.as_ref(), &view);
+        self.trace_end(&result, &report);
         warnings.extend(self.engine.take_warnings());
         result.run = record.as_ref().map(|it| it.id.clone());
         result.started_at = record.as_ref().map(|it| it.started_at);
         (result.warnings, result.resumed) = (warnings, is_resumed);
         Ok(Ending {
             result,
-            report: report(record.as_ref(), &view),
+            report,
             shows_plan: false,
         })
     }

@@ -1,6 +1,7 @@
 //! `baoctl repair`, `baoctl restore` and `baoctl migrate`.
 
 mod ending;
+mod history;
 mod invocation;
 
 use std::{
@@ -27,6 +28,7 @@ use super::{
     output::suggestions::Suggestions,
     process::{clock::SystemClock, run_id, signals},
     shown, snapshot,
+    trace::Trace,
 };
 use crate::{
     bao::RepairTransport,
@@ -246,7 +248,9 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         Some(goal) => goal.command(cluster, request.file()),
         None => Command::baoctl("repair quorum", cluster),
     });
+    let trace = Trace::default();
     let on_event = |mut event: Event| {
+        history::note_step(&trace, &event, kubernetes.clock.wall());
         if let Event::Waiting { advice, .. } = &mut event {
             *advice = flags.steps(advice);
         }
@@ -274,9 +278,16 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         process,
         suggestions: RefCell::new(flags.clone()),
         role: Cell::new("repair"),
+        trace: trace.clone(),
     };
     let work = Box::pin(async {
-        let mut ending = invocation.execute(goal.is_some()).await?;
+        trace.expect(invocation.describe(None, false));
+        let ending = invocation.execute(goal.is_some()).await;
+        let code = ending
+            .as_ref()
+            .map_or_else(Error::exit_code, |it| it.result.exit_code);
+        trace.end(kubernetes.clock.wall(), code);
+        let mut ending = ending?;
         Box::pin(invocation.replace_erased_token(&mut ending.result)).await;
         Ok::<_, Error>(ending)
     });
@@ -284,7 +295,9 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         mut result,
         report,
         shows_plan,
-    } = session.leaving_no_token(work).await?;
+    } = trace
+        .during(session, arguments.dry_run, session.leaving_no_token(work))
+        .await?;
     let flags = invocation.suggestions.take();
     drop(invocation);
     result.cluster = Some(session.cluster.reference.clone());

@@ -132,7 +132,14 @@ pub(super) async fn run(
         return session.leaving_no_token(watched).await;
     }
     let once = async {
-        let mut report = observe().await;
+        let kubernetes = &session.kubernetes;
+        let history = within(
+            &kubernetes.clock,
+            kubernetes.request_timeout,
+            kubernetes.kube.history(),
+        );
+        let (mut report, history) = futures::join!(observe(), history);
+        report.status.last_run = history.unwrap_or_default().into_last_run();
         Box::pin(unattended::report(&session, &mut report)).await;
         if arguments.check {
             report.check();

@@ -22,6 +22,7 @@ use super::{
     connect::{Destinations, Tls, for_upgrade, session::Session},
     output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
     pause::end_lone_pause,
+    preflight::first_observation::FirstObservation,
     process::{clock::SystemClock, run_id::nonce, signals},
     request::Request,
     shown, verify,
@@ -31,7 +32,13 @@ use crate::{
     decide::run_choice::policy::Policy,
     engine::{Events, Stop, StopReason, Verifier},
     error::Error,
-    model::exit_code::ExitCode,
+    model::{
+        exit_code::ExitCode,
+        run::{
+            past_run::{Attempt, PastRun},
+            record::RunRecord,
+        },
+    },
     ports::Clock,
     ui::{Renderer, audience::Audience, background::Background, document::Document, prompt},
 };
@@ -171,8 +178,13 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
         verifier: Cell::new(invocation.verifier),
         refusal_code: Cell::new(ExitCode::PreflightFailed),
     };
+    let trace = show.trace.clone();
     let work = Box::pin(async move {
-        let code = match Box::pin(upgrade.until_done(&mut show)).await {
+        let ended = Box::pin(upgrade.until_done(&mut show)).await;
+        show.drain();
+        let exit_code = ended.as_ref().map_or_else(Exit::code, |()| ExitCode::Ok);
+        show.trace.end(session.kubernetes.clock.wall(), exit_code);
+        let code = match ended {
             Ok(()) => ExitCode::Ok,
             Err(Exit::With(code)) => code,
             Err(Exit::Plan(document)) => return show.close_with(*document),
@@ -193,7 +205,9 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
             code => show.close(session, code),
         }
     });
-    session.leaving_no_token(work).await
+    trace
+        .during(session, request.dry_run, session.leaving_no_token(work))
+        .await
 }
 
 /// What the steps of one command share.
@@ -236,6 +250,15 @@ impl From<Error> for Exit {
 }
 
 impl Exit {
+    fn code(&self) -> ExitCode {
+        match self {
+            Self::With(code) => *code,
+            Self::Plan(document) => document.exit_code(),
+            Self::Stopped(why) => why.exit_code(),
+            Self::Error(error) => error.exit_code(),
+        }
+    }
+
     fn unless_given(consent: prompt::Consent, show: &mut Show) -> Result<(), Self> {
         if consent == prompt::Consent::Given {
             return Ok(());
@@ -249,6 +272,17 @@ impl Exit {
 }
 
 impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
+    /// The entry that a run gets in the cluster's history.
+    fn describe(&self, run: &RunRecord, first: &FirstObservation) -> PastRun {
+        let stored = first.cluster.run.known().and_then(Option::as_ref);
+        PastRun::of_upgrade(run, stored, self.attempt(first))
+    }
+
+    fn attempt(&self, first: &FirstObservation) -> Attempt {
+        let now = self.session.kubernetes.clock.wall();
+        Attempt::new(&first.user, now, self.policy.consent, Vec::new())
+    }
+
     /// The main loop.
     async fn until_done(&self, show: &mut Show) -> Result<(), Exit> {
         for _ in 0..=FURTHER_RUNS {

@@ -1,5 +1,7 @@
 //! Gives confirmed work to the engine, and adds its outcome to the result.
 
+use jiff::Timestamp;
+
 use super::{Exit, Next, Upgrade, after_stop, success::Done};
 use crate::{
     bao::Transport,
@@ -18,7 +20,7 @@ use crate::{
         },
     },
     engine::{
-        End, Engine, data_version,
+        End, Engine, Outcome, data_version,
         unrecorded::{self, Failure},
     },
     error::Error,
@@ -29,7 +31,12 @@ use crate::{
         kubernetes::workload::Pod,
         names::PodName,
         observation::Observation,
-        run::{halt::HaltReason, pause::PauseRequest, record::RunRecord},
+        run::{
+            halt::HaltReason,
+            past_run::{AttemptEnd, RunResult},
+            pause::PauseRequest,
+            record::RunRecord,
+        },
         server::backends::NamespaceSeal,
     },
     ports::{Clock, WriteMode, within},
@@ -123,6 +130,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let session = self.session;
 
         self.begun.notify_one();
+        show.trace.expect(self.describe(&run.record, first));
         let pause = first.cluster.pause_requested.clone();
         let suggestions = show.suggestions.clone();
         let engine = Engine {
@@ -148,6 +156,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             .during(Box::pin(engine.run(self.verifier.take())))
             .await;
         self.verifier.set(outcome.verifier.take());
+        show.trace
+            .note_engine_end(attempt_end(&outcome, session.kubernetes.clock.wall()));
         let overtaken = match &outcome.end {
             End::Halted(halt) => Some(halt).filter(|it| {
                 outcome.has_other_input && it.reason == HaltReason::TargetChanged
@@ -290,6 +300,20 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             message.push_str(", and ended the pause");
         }
         Ok(message)
+    }
+}
+
+fn attempt_end(outcome: &Outcome, at: Timestamp) -> AttemptEnd {
+    let (result, cause) = match &outcome.end {
+        End::Finished => (RunResult::Finished, None),
+        End::Stopped { .. } => (RunResult::Paused, None),
+        End::Halted(halt) => (RunResult::Halted, Some(halt.reason.code())),
+    };
+    AttemptEnd {
+        at,
+        result,
+        exit_code: outcome.exit_code,
+        causes: Vec::from_iter(cause),
     }
 }
 

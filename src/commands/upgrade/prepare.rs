@@ -41,7 +41,7 @@ use crate::{
         evidence::Evidence,
         exit_code::ExitCode,
         observation::Observation,
-        run::upgrade_line::UpgradeLine,
+        run::{past_run::PastRun, upgrade_line::UpgradeLine},
     },
     ports::Clock,
 };
@@ -58,6 +58,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 return Ok((reading, work));
             };
             let checked = Box::pin(self.check(run, &reading, show)).await?;
+            show.trace
+                .expect(self.describe(&run.record, &reading.first));
             let is_outdated = may_repeat && has_pod_started(run, &reading, &checked.evaluation);
             if !is_outdated
                 && Box::pin(self.confirm(run, checked, may_repeat, show)).await?
@@ -127,6 +129,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 
     async fn refuse(&self, refused: Refused, reading: &Reading, show: &mut Show) -> Exit {
         let observed = &reading.first.observed;
+        show.trace.expect(PastRun::new(
+            None,
+            "upgrade",
+            vec![self.attempt(&reading.first)],
+        ));
         Exit::Error(match refused {
             Refused::Invalid(mut refusal) => {
                 for step in &mut refusal.next_steps {

@@ -16,7 +16,7 @@ use crate::{
     decide::{
         facts::versions::may_be_one_way,
         preflight::missing_flags::{lacks_only_consent, lacks_only_flags},
-        run_choice::{ColourGoal, Goal, policy::Consent},
+        run_choice::{ColourGoal, Goal},
         safety::irreversible,
     },
     error::Error,
@@ -24,7 +24,7 @@ use crate::{
         advice::next_step::NextStep,
         check::{finding::Finding, missing_flag::MissingFlag, one_way_limit::OneWayLimit},
         observation::Observation,
-        run::{plan::Plan, record::RunRecord},
+        run::{consent::Consent, plan::Plan, record::RunRecord},
     },
     ports::Clock,
     ui::prompt,

@@ -1,6 +1,6 @@
 //! Who consents to a command's work. The flags are read once, into this.
 
-use crate::model::run::pause::PauseRequest;
+use crate::model::run::{consent::Consent, pause::PauseRequest};
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Policy {
@@ -10,19 +10,6 @@ pub(crate) struct Policy {
     pub(crate) ends_any_pause: bool,
     /// Whether a person or an unsealer enters the unseal keys.
     pub(crate) has_key_holders: bool,
-}
-
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Consent {
-    /// A person confirms the plan.
-    AtPrompt,
-    /// `--yes`
-    Given,
-    /// `--unattended`: the same flags also stand for every later commit.
-    Standing,
-    /// There is neither a flag nor a terminal.
-    #[default]
-    Missing,
 }
 
 impl Policy {

@@ -12,6 +12,7 @@ use crate::{
     },
     model::{
         kubernetes::{other_container::OtherContainer, warning::Warning, workload},
+        run::notice::Notice,
         text::{
             redact::{redacted, without_audit_entries},
             sanitize::without_escapes,
@@ -107,6 +108,8 @@ impl<C: Clock + 'static> Kube<C> {
             return Vec::new();
         };
         let mut events = list.items;
+        // baoctl's own Events are no evidence of a cause.
+        events.retain(|it| it.reporting_component.as_deref() != Some(Notice::COMPONENT));
         events.sort_by_key(|event| std::cmp::Reverse(when(event)));
         events
             .iter()

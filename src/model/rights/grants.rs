@@ -204,6 +204,17 @@ impl Grants {
         }
     }
 
+    /// Adds the writes of Events. A run works without them.
+    pub(crate) fn allow_events(&mut self) {
+        self.roles[0].rules.push(Rule {
+            group: "",
+            resource: "events",
+            objects: Vec::new(),
+            verbs: vec!["create", "patch"],
+            why: vec!["to show each run in kubectl describe"],
+        });
+    }
+
     /// Adds the read with which `status` finds the CronJob of baoctl's chart.
     pub(crate) fn allow_cron_jobs(&mut self) {
         self.roles[0].rules.push(Rule {

@@ -1,5 +1,7 @@
 //! Makes text from the cluster safe to display.
 
+use serde_json::Value;
+
 /// Returns true if a character is unsafe to display: a control character, one that hides text or
 /// changes its direction, or one that XML forbids.
 #[must_use]
@@ -22,6 +24,18 @@ pub fn sanitized(text: &str, longest: usize) -> String {
     }
     let kept = text.chars().take(longest.saturating_sub(1));
     kept.map(shown).chain(['…']).collect()
+}
+
+/// Sanitizes every string of a value that was stored in the cluster.
+pub(crate) fn sanitize_json(value: &mut Value, longest: usize) {
+    match value {
+        Value::String(text) => *text = sanitized(text, longest),
+        Value::Array(items) => items.iter_mut().for_each(|it| sanitize_json(it, longest)),
+        Value::Object(fields) => fields
+            .values_mut()
+            .for_each(|it| sanitize_json(it, longest)),
+        _ => {}
+    }
 }
 
 /// Removes the escape sequences that color a program's output or move its cursor.

@@ -3,6 +3,7 @@
 mod checks;
 mod clusters;
 mod fleet;
+mod history;
 mod pod_status;
 mod rehearsal;
 mod result;
@@ -28,6 +29,7 @@ pub use checks::{Check, CheckList};
 pub use clusters::{ClusterList, ClusterSummary, ContextError, Unfinished};
 pub use fleet::FleetReport;
 pub use fleet::MemberFailure;
+pub use history::RunHistory;
 pub use pod_status::{PodRole, PodStatus};
 pub use rehearsal::{
     CrashTally, FaultTally, Faults, Invariant, Judgement, NeverStruck, Rehearsal, RehearsalReport,
@@ -71,6 +73,8 @@ pub enum Document {
     SupportBundle(Box<SupportBundle>),
     /// The result of `fleet` and `rehearse fleet`.
     FleetReport(Box<FleetReport>),
+    /// The result of `report CLUSTER`.
+    RunHistory(Box<RunHistory>),
 }
 
 /// The error that made a command fail.
@@ -205,6 +209,7 @@ macro_rules! any_kind {
             Document::TargetList($it) => $value,
             Document::SupportBundle($it) => $value,
             Document::FleetReport($it) => $value,
+            Document::RunHistory($it) => $value,
         }
     };
 }
@@ -255,6 +260,9 @@ impl Document {
                 let clusters = document.clusters.iter();
                 return clusters.map(|it| it.cluster.to_string()).collect();
             }
+            Self::RunHistory(it) => {
+                return it.runs.iter().filter_map(|run| run.id.clone()).collect();
+            }
             Self::RehearsalReport(_) | Self::VersionInfo(_) => return Vec::new(),
         };
         Vec::from_iter(cluster.map(|cluster| name(resource, cluster)))
@@ -273,6 +281,7 @@ impl Document {
             | Self::CheckList(_)
             | Self::ClusterList(_)
             | Self::FleetReport(_)
+            | Self::RunHistory(_)
             | Self::TargetList(_) => return,
         };
         *field = Some(resource);
@@ -315,6 +324,7 @@ impl Document {
             | Self::VersionInfo(_)
             | Self::CheckList(_)
             | Self::SupportBundle(_)
+            | Self::RunHistory(_)
             | Self::TargetList(_) => self.error().is_some(),
             Self::ClusterList(list) => list.unreachable.is_empty() && list.error.is_some(),
             Self::FleetReport(report) => report.clusters.is_empty() && report.error.is_some(),
