@@ -85,6 +85,8 @@ pub(super) struct Session {
     /// The token's TTL in seconds when it was obtained. 0 if the token does not expire, or lacks
     /// permission for `lookup-self`.
     pub(super) ttl_s: u64,
+    /// The requests that a given token could still make when it was looked up, if it has a limit.
+    pub(super) uses_left: Option<u64>,
     /// Whether the token may read the Raft configuration. `None` until that is known.
     pub(super) reads_configuration: Cell<Option<bool>>,
     /// The request to use for committing a no-op Raft entry. If OpenBao refuses that request for
@@ -133,6 +135,7 @@ impl Session {
             token,
             policies: policies.iter().map(|policy| clean(policy)).collect(),
             ttl_s,
+            uses_left: None,
             reads_configuration: Cell::default(),
             entry_method: Cell::default(),
             kept_until: Cell::default(),
@@ -239,10 +242,6 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
                 Some(format!("{}, login at auth/{mount} as {role}", jwt.source()))
             }
         }
-    }
-
-    pub(super) fn is_login(&self) -> bool {
-        matches!(self.chosen(), TokenSource::Jwt { .. })
     }
 
     /// Returns true if the user passed `--no-token`.
@@ -481,6 +480,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             // Request a longer TTL if the original one is short, because a renewal without an
             // increment only resets the TTL to the original.
             increment: is_short(found.creation_ttl).then_some(EXTENSION_S),
+            uses_left: (found.num_uses != 0).then(|| found.num_uses.try_into().unwrap_or(0)),
             ..Session::new(token, &found.policies, found.ttl)
         };
         if is_short(found.ttl) && found.renewable && !session.has_policy("root") {

@@ -438,6 +438,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoNodes for BaoClient<T, J, C> {
             is_repeated: self.tokens.come_from_logins(),
             policies: session.policies.clone(),
             ttl_s: session.ttl_s,
+            uses_left: session.uses_left,
             capabilities,
         })
     }

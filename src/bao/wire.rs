@@ -217,6 +217,9 @@ pub(super) struct LookupBody {
     /// The TTL in seconds when the token was created.
     #[serde(default)]
     pub(super) creation_ttl: u64,
+    /// The requests that remain, or 0 without a limit. It is negative after the last one.
+    #[serde(default)]
+    pub(super) num_uses: i64,
     #[serde(default)]
     pub(super) renewable: bool,
 }

@@ -220,6 +220,9 @@ pub struct Login {
     pub policies: Vec<String>,
     /// The TTL in seconds; 0 if the token never expires or is not allowed to look itself up.
     pub ttl_s: u64,
+    /// The requests that the token may still make, if it has a use limit.
+    #[serde(default)]
+    pub uses_left: Option<u64>,
     /// Whether baoctl logs in again before the token expires.
     #[serde(default)]
     pub is_repeated: bool,
@@ -234,6 +237,7 @@ impl Login {
             source,
             policies: vec!["root".to_owned()],
             ttl_s: 0,
+            uses_left: None,
             is_repeated: false,
             capabilities: Vec::new(),
         }

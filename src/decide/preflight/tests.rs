@@ -112,6 +112,7 @@ impl Healthy {
                 source: "TokenRequest".to_owned(),
                 policies: vec!["openbao-operator-upgrade".to_owned()],
                 ttl_s: 3600,
+                uses_left: None,
                 is_repeated: false,
                 capabilities: vec![
                     all("sys/step-down", &["sudo", "update"]),

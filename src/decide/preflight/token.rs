@@ -13,6 +13,8 @@ use crate::{
     },
 };
 
+/// An upper bound for the requests that a run sends with its token.
+const REQUESTS_PER_SECOND: u64 = 10;
 const STEP_DOWN: &str = "sys/step-down";
 const AUTOPILOT: &str = "sys/storage/raft/autopilot/state";
 const CONFIGURATION: &str = "sys/storage/raft/configuration";
@@ -201,9 +203,6 @@ pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
                      it expires, the run halts, and you can resume with another token",
                 );
             }
-            if login.ttl_s == 0 {
-                return Finding::pass(ID, "the token does not expire");
-            }
             let run = preflight.run;
             let left = login.ttl_s;
             let pods = preflight
@@ -215,6 +214,17 @@ pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
             let soak = run.blue_green.as_ref().map_or(0, |it| it.soak_s);
             let expected =
                 expected_seconds(run.kind().changes_membership(), pods).saturating_add(soak);
+            let requests = expected.saturating_mul(REQUESTS_PER_SECOND);
+            if let Some(uses) = login.uses_left.filter(|it| *it < requests) {
+                let message = format!(
+                    "the token has a use limit, which allows {uses} more requests, but the run \
+                     can need {requests}"
+                );
+                return Finding::fail(ID, message).steps(creation(preflight));
+            }
+            if left == 0 {
+                return Finding::pass(ID, "the token does not expire");
+            }
             // Require twice the estimated duration, because the estimate assumes that pods start
             // within seconds.
             if left >= expected.saturating_mul(2) {
