@@ -69,11 +69,17 @@ impl Beginning<'_> {
     }
 
     pub(super) fn current_version(&self) -> Result<Version, Refusal> {
-        let current = self.cluster.status.current_version.as_deref();
-        let current = current.ok_or_else(|| {
-            Refusal::new("status.currentVersion is empty, so the running version is unknown")
-        })?;
-        parse_version("status.currentVersion", current)
+        if let Some(current) = self.cluster.status.current_version.as_deref() {
+            return parse_version("status.currentVersion", current);
+        }
+        // An operator that was paused right after the installation has not written it yet.
+        let oldest = image_version::of_responding_voters(self.observed).min();
+        oldest.cloned().ok_or_else(|| {
+            Refusal::new(
+                "status.currentVersion is empty and no server responds, so the running version is \
+                 unknown",
+            )
+        })
     }
 
     /// Returns the target of a command without `--to`: the unfinished run's target if there is one,
