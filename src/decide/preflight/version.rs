@@ -141,8 +141,15 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
     if preflight.intent.subject.is_proposed()
         || run.kind().target_source() != TargetSource::Template
     {
-        return Finding::fail(ID, format!("{to} is older than {from}"))
-            .steps(by_snapshot(preflight, to));
+        let mut finding = Finding::fail(ID, format!("{to} is older than {from}"));
+        if from.line() == to.line() && !preflight.intent.versions.is_irreversible(to, from) {
+            finding = finding.remedy(format!(
+                "OpenBao does not support downgrades, but baoctl knows of no change to the data \
+                 between these versions. To go back and keep all writes, pass --ignore-check \
+                 {ID}, and take a snapshot with --snapshot"
+            ));
+        }
+        return finding.steps(by_snapshot(preflight, to));
     }
     let message = format!(
         "the template has {to} and the pods run {from}, so any pod that restarts is downgraded"
