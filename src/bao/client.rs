@@ -118,11 +118,6 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         self.tokens.source()
     }
 
-    /// Whether the token comes from a login.
-    pub(crate) fn logs_in(&self) -> bool {
-        self.tokens.is_login()
-    }
-
     /// Why the last login failed, even if the fallback token works.
     pub(crate) fn login_failure(&self) -> Option<LoginFailure> {
         self.tokens.failure.borrow().clone()

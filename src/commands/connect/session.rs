@@ -369,16 +369,10 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
 impl<T: Transport, C: Clock + 'static> Session<T, C> {
     /// Prints where the token and the CA come from.
     pub(crate) fn announce_credentials(&self, screen: Screen) {
-        // A command that needs no token never logs in.
-        let state = if self.nodes.logs_in() {
-            " (not tried yet)"
-        } else {
-            ""
-        };
         let token = self
             .nodes
             .token_source()
-            .map(|source| format!("token: {source}{state}"));
+            .map(|source| format!("token: {source}"));
         let ca = self
             .ca_source
             .as_ref()
