@@ -125,8 +125,9 @@ fn after_refusal(cause: Refusal, LoginAttempt { path, role, .. }: &LoginAttempt)
         Refusal::Denied => (
             "To see the role's token_bound_cidrs",
             read_role,
-            "With the Kubernetes auth method, also check that OpenBao can reach the API server \
-             and may create TokenReviews",
+            "Through a port-forward, requests come from 127.0.0.1, so allow that address, or pass \
+             --connect direct from the pod network. With the Kubernetes auth method, also check \
+             that OpenBao can reach the API server and may create TokenReviews",
         ),
         Refusal::NotValidNow => {
             return vec![NextStep::note(
