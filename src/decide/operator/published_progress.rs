@@ -5,7 +5,7 @@ use super::at_rest::is_completed;
 use crate::{
     decide::{
         Decision,
-        facts::{limits::RECHECK_ENTRY, versions::is},
+        facts::{leadership, limits::RECHECK_ENTRY, versions::is},
         safety::gates,
         waiting::requeue,
         world::World,
@@ -14,20 +14,21 @@ use crate::{
         cluster::Cluster,
         kubernetes::workload::{Pod, Workload},
         names::Pool,
-        run::{action::Action, blocker::Blocker, record::RunRecord},
+        run::{action::Action, blocker::Blocker, record::RunRecord, run_kind::RunKind},
         version::Version,
     },
 };
 
-/// Returns a progress write instead of `decision` if one is due and `decision` is not urgent.
-/// Actions, waits during a step-down and waits that are about to end are urgent. Publishing must
-/// not delay the replacement of a pod, or prolong the time that clients have no leader.
+/// Returns a progress write instead of `decision` if one is due and `decision` can wait for it. A pod is
+/// reported as done only once the status has it, so only a step-down or an outage delays that write.
 pub(crate) fn publish_meanwhile(
     world: &World<'_>,
     cluster: &Cluster,
     decision: Decision,
 ) -> Decision {
-    if is_urgent(&decision, world) {
+    let is_serving =
+        world.history.pending_step_down().is_none() && leadership::leader(world.observed).is_ok();
+    if is_urgent(&decision, world) && !(is_serving && has_unpublished_pod(world)) {
         return decision;
     }
     match publish(world, cluster) {
@@ -36,6 +37,28 @@ pub(crate) fn publish_meanwhile(
     }
 }
 
+fn has_unpublished_pod(world: &World<'_>) -> bool {
+    progress(world)
+        .is_some_and(|(_, done)| done.into_iter().any(|it| awaits_publication(world, it)))
+}
+
+/// Whether the status tracks the run's voters, and does not have this one as completed yet.
+pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
+    let cluster = world.observed.cluster.known();
+    let upgrade = cluster.and_then(|it| it.status.upgrade.as_ref());
+    let published = world.history.published.iter().flat_map(|(_, done)| done);
+    world.run.kind() == RunKind::Rolling
+        && upgrade.is_some_and(|it| {
+            is(&it.target_version, &world.run.target.version)
+                && !it
+                    .completed_pods
+                    .iter()
+                    .chain(published)
+                    .any(|it| *it == ordinal)
+        })
+}
+
+/// Whether a write would delay the replacement of a pod, or prolong the time without a leader.
 pub(super) fn is_urgent(decision: &Decision, world: &World<'_>) -> bool {
     match decision {
         Decision::Act(_) => true,

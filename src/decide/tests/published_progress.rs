@@ -7,11 +7,11 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image},
-        operator::published_progress::{progress, publish},
+        operator::published_progress::{awaits_publication, progress, publish},
     },
     model::{
         fact::Fact,
-        run::{action::Action, blocker::Blocker, intent::Order},
+        run::{action::Action, intent::Order},
     },
 };
 
@@ -39,29 +39,16 @@ fn publishes(world: &mut Example) -> Option<(u32, Vec<u32>)> {
 }
 
 #[test]
-fn the_next_pod_is_replaced_before_progress_is_published() {
+fn a_completed_pod_is_published_before_the_next_is_replaced() {
     let mut world = one_done();
-    assert_eq!(released(&world.behind_holds()).0, "prod-1");
-    world.voters_mut().pods[1].terminating = true;
+    assert!(awaits_publication(&world.world(), 2));
     assert!(matches!(
-        world.decide(),
+        world.behind_holds(),
         Decision::Act(Action::Publish { current_partition: 2, completed_pods }) if completed_pods == [2]
     ));
     world.publish();
-    assert_eq!(codes(&world.decide()), ["PodTerminating"]);
-}
-
-#[test]
-fn a_wait_for_the_disruption_budget_publishes_progress_only_after_two_seconds() {
-    let mut world = one_done();
-    world.observed.disruptions_allowed = Fact::Known(Some(0));
-    assert_eq!(codes(&world.behind_holds()), ["BudgetExhausted"]);
-    world.history.wait(&[Blocker::BudgetExhausted], world.now);
-    world.pass(Duration::from_secs(2));
-    assert!(matches!(
-        world.decide(),
-        Decision::Act(Action::Publish { .. })
-    ));
+    assert!(!awaits_publication(&world.world(), 2));
+    assert_eq!(released(&world.behind_holds()).0, "prod-1");
 }
 
 #[test]
@@ -92,11 +79,12 @@ fn progress_is_not_published_during_a_step_down() {
     }
     world.run.newest_active = Some("2.7.2".parse().expect("a version"));
     world.cluster().run = Fact::Known(Some(world.run.clone()));
-    world.history.published = Some((3, vec![]));
+    world.history.published = Some((1, vec![2, 1]));
     let Decision::Act(step_down @ Action::StepDown { .. }) = world.decide() else {
         panic!("a step-down")
     };
     world.history.acted(&step_down, world.now);
+    world.history.published = Some((3, vec![]));
     assert_eq!(codes(&world.decide()), ["SteppingDown"]);
     world.lead(2);
     world.pass(Duration::from_millis(1));

@@ -7,7 +7,7 @@ use crate::{
     decide::{
         facts::limits::STEP_DOWN_IS_SLOW,
         observed::operator_idle,
-        operator::{operation_lock, rollout_hold},
+        operator::{operation_lock, published_progress, rollout_hold},
         steps::statefulset_step,
     },
     engine::{Bao, Kube},
@@ -49,7 +49,13 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// observation.
     pub(super) async fn report_done(&self, run_state: &mut RunState, observed: &Observation) {
         let now = self.ports.clock.monotonic();
-        let mut done = statefulset_step::done(&self.world(run_state, observed));
+        let world = self.world(run_state, observed);
+        let mut done = statefulset_step::done(&world);
+        for pod in observed.voters.known().into_iter().flat_map(|it| &it.pods) {
+            if published_progress::awaits_publication(&world, pod.ordinal) {
+                done.remove(&pod.pod.name);
+            }
+        }
         let cures = &self.run.cures;
         done.retain(|it| cures.is_empty() || cures.contains(it));
         let of = [Pool::ReadReplicas, Pool::Voters]
