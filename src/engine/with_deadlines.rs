@@ -16,7 +16,7 @@ use crate::{
             revision::Revision,
             status::{BlueGreenStatus, PromotionHook},
         },
-        cluster::Cluster,
+        cluster::{Cluster, UpgradingReason},
         config::server_config::{SealStatus, Server},
         fact::Fact,
         kubernetes::{
@@ -123,7 +123,7 @@ impl<P: Checkpoints, C: Clock> Checkpoints for WithDeadlines<'_, P, C> {
         fn record(cluster: &Cluster, record: &RunRecord, mode: WriteMode) -> ();
         fn declare(cluster: &Cluster, version: &str, image: Option<&str>, mode: WriteMode) -> ();
         fn publish(cluster: &Cluster, progress: &Progress, mode: WriteMode) -> ();
-        fn show_upgrading(cluster: &Cluster, message: &str) -> ();
+        fn show_upgrading(cluster: &Cluster, reason: UpgradingReason, message: &str) -> ();
         fn publish_halt(cluster: &Cluster, halt: &Halt, at: Timestamp) -> ();
         fn complete(cluster: &Cluster, version: &str, mode: WriteMode) -> ();
         fn clear_failure(cluster: &Cluster, mode: WriteMode) -> ();

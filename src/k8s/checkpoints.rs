@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     model::{
-        cluster::Cluster,
+        cluster::{Cluster, UpgradingReason},
         fact::Fact,
         run::{halt::Halt, pause::PauseRequest, record::RunRecord},
         survey::Permission,
@@ -111,8 +111,13 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         .map(drop)
     }
 
-    async fn show_upgrading(&self, cluster: &Cluster, message: &str) -> Result<(), PortError> {
-        Box::pin(self.set_upgrading(cluster, message)).await
+    async fn show_upgrading(
+        &self,
+        cluster: &Cluster,
+        reason: UpgradingReason,
+        message: &str,
+    ) -> Result<(), PortError> {
+        Box::pin(self.set_upgrading(cluster, reason, message)).await
     }
 
     async fn publish_halt(

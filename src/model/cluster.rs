@@ -316,6 +316,23 @@ pub struct Condition {
     pub observed_generation: Option<i64>,
 }
 
+/// The reason of the `Upgrading` condition, which is true for as long as a run is unfinished.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum UpgradingReason {
+    InProgress,
+    /// The run has stopped on request, and waits for `resume`.
+    Paused,
+}
+
+impl UpgradingReason {
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::InProgress => "InProgress",
+            Self::Paused => "Paused",
+        }
+    }
+}
+
 /// `status.upgrade`: the progress of a rolling upgrade. Both baoctl and the operator write it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]

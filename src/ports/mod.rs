@@ -34,7 +34,7 @@ use jiff::Timestamp;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::model::{
-    cluster::Cluster,
+    cluster::{Cluster, UpgradingReason},
     config::server_config::Server,
     fact::Fact,
     kubernetes::{
@@ -244,7 +244,12 @@ pub trait Checkpoints {
     ) -> Result<(), PortError>;
 
     /// Sets the phase and the condition to `Upgrading`. This write does not wake the operator.
-    async fn show_upgrading(&self, cluster: &Cluster, message: &str) -> Result<(), PortError>;
+    async fn show_upgrading(
+        &self,
+        cluster: &Cluster,
+        reason: UpgradingReason,
+        message: &str,
+    ) -> Result<(), PortError>;
 
     /// Reports a halt by setting the Degraded condition to True with the halt's reason. If
     /// `status.upgrade` exists, also records the failure there. A repeated call with the same `at`

@@ -9,7 +9,7 @@ use super::{operation_lock::is_driven_by, published_progress};
 use crate::{
     decide::{Decision, world::World},
     model::{
-        cluster::Cluster,
+        cluster::{Cluster, UpgradingReason},
         names::PodName,
         run::{action::Action, blocker::Blocker, intent::DriverChange},
     },
@@ -28,8 +28,8 @@ fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
     .then_some(cluster)
 }
 
-/// The message of the `Upgrading` condition, if the status does not show it.
-pub(crate) fn missing(world: &World<'_>) -> Option<String> {
+/// The message of the `Upgrading` condition, if the status does not show it with this reason.
+pub(crate) fn missing(world: &World<'_>, reason: UpgradingReason) -> Option<String> {
     let status = &in_progress(world)?.status;
     let run = world.run;
     let from = run.leaves();
@@ -46,9 +46,9 @@ pub(crate) fn missing(world: &World<'_>) -> Option<String> {
         None => format!("Rolling upgrade from {from} to {to}"),
     };
     let is_shown = status.phase.as_deref() == Some("Upgrading")
-        && status
-            .condition("Upgrading")
-            .is_some_and(|it| it.status == "True" && it.message == message);
+        && status.condition("Upgrading").is_some_and(|it| {
+            it.status == "True" && it.reason == reason.as_str() && it.message == message
+        });
     (!is_shown).then_some(message)
 }
 
@@ -65,7 +65,7 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
     }
 }
 
-/// The write that a stopping run still owes for the pods that it has printed as `done`.
+/// The write that a stopping run still owes for the pods that are `done`.
 pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     world.history.published.as_ref()?;
     let cluster = in_progress(world)?;

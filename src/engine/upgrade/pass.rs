@@ -26,6 +26,7 @@ use crate::{
     },
     event::EventKind,
     model::{
+        cluster::UpgradingReason,
         fact::Fact,
         names::Pool,
         observation::Observation,
@@ -94,7 +95,13 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             });
         }
         if shown_phase::may_precede(&decision, &self.world(run_state, &observed))
-            && Box::pin(self.show_phase(run_state, ownership, &observed)).await
+            && Box::pin(self.show_phase(
+                run_state,
+                ownership,
+                &observed,
+                UpgradingReason::InProgress,
+            ))
+            .await
         {
             return ControlFlow::Continue(Freshness::Watched);
         }

@@ -6,7 +6,7 @@ use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase, steps::statefulset_step},
     engine::{Bao, Kube, lease::Ownership},
-    model::observation::Observation,
+    model::{cluster::UpgradingReason, observation::Observation},
     ports::{Clock, Freshness, within},
 };
 
@@ -31,8 +31,9 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         run_state: &mut RunState,
         ownership: &Ownership,
         observed: &Observation,
+        reason: UpgradingReason,
     ) -> bool {
-        let message = shown_phase::missing(&self.world(run_state, observed));
+        let message = shown_phase::missing(&self.world(run_state, observed), reason);
         let clock = self.ports.clock;
         let writes = &mut run_state.phase_writes;
         let Some((message, cluster)) = message.zip(observed.cluster.known()) else {
@@ -48,7 +49,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             .ports
             .kube
             .without_deadline()
-            .show_upgrading(cluster, &message);
+            .show_upgrading(cluster, reason, &message);
         let write = within(clock, TIMEOUT, write);
         let pause = match self.while_held(ownership, write).await {
             Ok(()) => INTERVAL,
@@ -61,7 +62,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         true
     }
 
-    /// Nothing updates the status after the run has stopped, so it must first show what the run has printed.
+    /// Nothing updates the status after the run has stopped, so it must first show the progress and the pause.
     pub(super) async fn leave_status(
         &mut self,
         run_state: &mut RunState,
@@ -78,7 +79,10 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                         .act(run_state, ownership, action, &observed)
                         .await
                         .is_ok(),
-                    None => self.show_phase(run_state, ownership, &observed).await,
+                    None => {
+                        self.show_phase(run_state, ownership, &observed, UpgradingReason::Paused)
+                            .await
+                    }
                 };
             if !has_written {
                 return;

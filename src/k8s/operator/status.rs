@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::schema::Schema;
 use crate::{
-    model::{run::halt::Halt, version::Version},
+    model::{cluster::UpgradingReason, run::halt::Halt, version::Version},
     ports::Progress,
 };
 
@@ -121,12 +121,13 @@ pub(crate) fn running(
         "Rolling upgrade from {} to {} (partition={})",
         progress.from, progress.target, progress.current_partition
     );
-    upgrading(object, plane, &message, now);
+    upgrading(object, plane, UpgradingReason::InProgress, &message, now);
 }
 
 pub(crate) fn upgrading(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
+    reason: UpgradingReason,
     message: &str,
     now: Timestamp,
 ) {
@@ -134,7 +135,7 @@ pub(crate) fn upgrading(
     condition(
         object,
         plane,
-        ["Upgrading", "True", "InProgress", message],
+        ["Upgrading", "True", reason.as_str(), message],
         now,
     );
     not_degraded(object, plane, now);

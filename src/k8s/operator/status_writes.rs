@@ -12,7 +12,7 @@ use crate::{
         adapter::Kube,
         client::wire::{self, Patch, version_of},
     },
-    model::cluster::Cluster,
+    model::cluster::{Cluster, UpgradingReason},
     ports::{Clock, PortError, WriteMode},
 };
 
@@ -144,12 +144,13 @@ impl<C: Clock + 'static> Kube<C> {
     pub(in crate::k8s) async fn set_upgrading(
         &self,
         cluster: &Cluster,
+        reason: UpgradingReason,
         message: &str,
     ) -> Result<(), PortError> {
         let object = self.object_of(cluster).await?;
         let now = self.clock.wall();
         let written = self.add(object, WriteMode::Real, |object, plane| {
-            status::upgrading(object, plane, message, now);
+            status::upgrading(object, plane, reason, message, now);
         });
         written.await.map(drop)
     }
