@@ -14,7 +14,7 @@ use crate::model::{
 
 use super::{
     cluster_table,
-    document::{Document, ErrorBody, MemberFailure, PodResult, UpgradeResult},
+    document::{Document, ErrorBody, MemberFailure, UpgradeResult},
     lists,
     next_steps::Steps,
     plan_table, preflight_table, rehearsal_table, status_table,
@@ -156,16 +156,13 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         (&result.cluster, &result.from, &result.to)
     {
         let all = result.pods.len();
-        let verified = |pod: &&PodResult| pod.timings.total_ms() == 0;
-        let replaced = all - result.pods.iter().filter(verified).count();
-        // A pod without timings was verified but not replaced. Either it was already upgraded, or
-        // this is a blue/green run.
-        let pods = if result.resumed && replaced == 0 {
-            format!("{} verified", count(all as u64, "pod"))
-        } else if result.resumed || (1..all).contains(&replaced) {
-            format!("{replaced} of {} replaced", count(all as u64, "pod"))
-        } else {
-            count(all as u64, "pod")
+        let pods = count(all as u64, "pod");
+        let pods = match result.replaced.as_ref().map(BTreeSet::len) {
+            Some(0) => format!("{pods} verified"),
+            Some(replaced) if replaced < all || result.resumed && replaced == all => {
+                format!("{replaced} of {pods} replaced")
+            }
+            _ => pods,
         };
         let done = format!(
             "{pods} in {} s, {}",
@@ -174,6 +171,8 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
         );
         let before = if from == to {
             "version unchanged".to_owned()
+        } else if result.is_rollback {
+            format!("the upgrade to {from} is rolled back")
         } else {
             format!("previously {from}")
         };
@@ -302,6 +301,7 @@ mod tests {
             names::{ClusterRef, PodName},
             run::halt::{Halt, HaltReason},
         },
+        ui::document::PodResult,
     };
 
     use super::*;
@@ -378,6 +378,7 @@ mod tests {
         let begun = "vault/prod runs 2.7.2 (previously 2.6.2): the run started at 1970-01-01 \
                      00:16:40Z, 325 s ago; this command:";
         result.pods = vec![pod(0), pod(5000), pod(0)];
+        result.replaced = Some([PodName("prod-2".into())].into());
         assert_eq!(
             title(&result),
             format!("{begun} 1 of 3 pods replaced in 25 s, 0 leader changes")
@@ -387,11 +388,13 @@ mod tests {
             Some("completed pods: prod-2")
         );
         result.pods = vec![pod(0)];
+        result.replaced = Some(BTreeSet::new());
         assert_eq!(
             title(&result),
             format!("{begun} 1 pod verified in 25 s, 0 leader changes")
         );
         result.resumed = false;
+        result.replaced = Some([PodName("prod-2".into())].into());
         assert_eq!(
             title(&result),
             "vault/prod runs 2.7.2 (previously 2.6.2): 1 pod in 25 s, 0 leader changes"

@@ -1,6 +1,6 @@
 //! Passes a command's events to the renderer and accumulates its result.
 
-use std::{cell::OnceCell, collections::BTreeSet, fs, future::Future, io, mem, pin::pin, rc::Rc};
+use std::{cell::OnceCell, fs, future::Future, io, mem, pin::pin, rc::Rc};
 
 use futures::future::{Either, select};
 use tokio::sync::mpsc::Receiver;
@@ -28,8 +28,6 @@ pub(crate) struct Show {
     pub(crate) result: UpgradeResult,
     /// The flags that can resolve the result's error.
     pub(crate) missing_flags: Rc<OnceCell<Vec<String>>>,
-    /// The pods that the command's runs have replaced.
-    pub(crate) replaced: BTreeSet<PodName>,
     pub(in crate::commands) trace: Trace,
 }
 
@@ -45,7 +43,6 @@ impl Show {
             suggestions,
             result: UpgradeResult::new(ExitCode::Ok),
             missing_flags: Rc::default(),
-            replaced: BTreeSet::new(),
             trace: Trace::default(),
         }
     }
@@ -67,8 +64,10 @@ impl Show {
     /// The end of a sentence that says that nothing was changed.
     pub(crate) fn besides_replaced(&self) -> String {
         match self
+            .result
             .replaced
             .iter()
+            .flatten()
             .map(PodName::as_str)
             .collect::<Vec<_>>()
             .join(", ")

@@ -185,6 +185,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         }
         // If this invocation took no snapshot, report the one that an earlier invocation has recorded.
         show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot.clone());
+        show.result.is_rollback = outcome.run.abandoned.is_some();
         show.result.leader_moves = outcome.leader_moves;
         show.result.health = Some(outcome.health);
 
@@ -329,7 +330,10 @@ fn report_replaced(cures: &[PodName], before: &Observation, after: &Observation,
     let replaced = old.pods.iter().filter(is_replaced);
     let mut replaced: Vec<PodName> = replaced.map(|it| it.pod.name.clone()).collect();
     replaced.sort();
-    show.replaced.extend(replaced.iter().cloned());
+    show.result
+        .replaced
+        .get_or_insert_default()
+        .extend(replaced.iter().cloned());
     replaced.retain(|it| cures.contains(it));
     if replaced.is_empty() {
         return;

@@ -1,6 +1,6 @@
 //! The result of a run, built from its events.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -65,6 +65,12 @@ pub struct UpgradeResult {
     pub findings: Vec<Finding>,
     /// The pods that this invocation replaced or verified, in the order in which they finished.
     pub pods: Vec<PodResult>,
+    /// The voters that this invocation replaced. Absent if baoctl could not read the pods afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replaced: Option<BTreeSet<PodName>>,
+    /// Whether the run undoes an upgrade to `from`, which no server may ever have run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_rollback: bool,
     /// The number of leader changes during this invocation.
     pub leader_moves: u32,
     /// The details of each leader change.
@@ -200,6 +206,8 @@ impl UpgradeResult {
             order: None,
             findings: Vec::new(),
             pods: Vec::new(),
+            replaced: None,
+            is_rollback: false,
             leader_moves: 0,
             leaders: Vec::new(),
             point_of_no_return: None,
