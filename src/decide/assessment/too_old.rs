@@ -116,14 +116,30 @@ impl<'a> Context<'a> {
 
     /// The steps for one standby that is too old, while another server leads.
     pub(super) fn upgrade_standby(self, name: &PodName) -> Vec<NextStep> {
-        if self.observed.recorded_run().is_some() {
+        let observed = self.observed;
+        let operated = observed
+            .cluster
+            .known()
+            .filter(|it| it.platform().is_reconciled());
+        let is_upgrading = observed.recorded_run().is_some()
+            || operated
+                .is_some_and(|it| it.operator_upgrade().is_some() || it.is_locked_for_upgrade());
+        if is_upgrading {
             return vec![NextStep::note(
                 "Finish the upgrade, which replaces this pod",
             )];
         }
-        let mut steps = vec![NextStep::note(
-            "Give the pod the version that the leader runs",
-        )];
+        let purpose = "Give the pod the version that the leader runs";
+        // The operator keeps the template and the partition, with which a deleted pod would return as it is.
+        if let Some(cluster) = operated {
+            let leader = leadership::sole_claimant(observed)
+                .and_then(|it| image_version::of_pod(it, observed));
+            let version = leader.map_or_else(|| "VERSION".to_owned(), |it| it.to_string());
+            let upgrade =
+                Command::baoctl("upgrade rolling", &cluster.reference).flag("--to", version);
+            return vec![NextStep::run(purpose, upgrade)];
+        }
+        let mut steps = vec![NextStep::note(purpose)];
         steps.extend(self.bypass_partition(name));
         steps.push(self.restart(name));
         steps
