@@ -19,7 +19,7 @@ use crate::{
         fact::Fact,
         kubernetes::workload::{Pod, UpdateStrategy},
         observation::Observation,
-        run::{record::RunRecord, run_kind::RunKind},
+        run::{record::RunRecord, run_kind::RunKind, way_back::WayBack},
     },
 };
 
@@ -104,6 +104,34 @@ pub(crate) fn of_recorded(observed: &Observation) -> Option<Vec<NextStep>> {
     ))
 }
 
+/// Whether the unfinished upgrade, of baoctl or of the operator, can still be undone.
+pub(crate) fn way_back(observed: &Observation) -> Option<WayBack> {
+    let cluster = observed.cluster.known()?;
+    let run = match observed.recorded_run() {
+        Some(run) => run.clone(),
+        None if declared::stage(cluster, observed) == Some(Stage::Started) => {
+            take_over::record(&anonymous(cluster, observed)).ok()?
+        }
+        None => return None,
+    };
+    (run.from != *another_target::newest(&run)).then(|| way_back_of(&run, cluster, observed))
+}
+
+fn way_back_of(run: &RunRecord, cluster: &Cluster, observed: &Observation) -> WayBack {
+    let mut colours = run.blue_green.iter().zip(&cluster.status.blue_green);
+    if irreversible::shut_by(&run.from, run, observed).is_some()
+        || colours.any(|(colours, status)| status.removes_blue(&colours.green))
+    {
+        return WayBack::Impossible;
+    }
+    if irreversible::may_have_led(run, observed).is_some() {
+        return WayBack::Unknown;
+    }
+    WayBack::Possible {
+        ends_if_elected: irreversible::newer_voters(run, observed),
+    }
+}
+
 const fn anonymous<'a>(cluster: &'a Cluster, observed: &'a Observation) -> Beginning<'a> {
     Beginning {
         cluster,
@@ -141,11 +169,11 @@ fn is_renamed(run: &RunRecord, cluster: &Cluster) -> bool {
     green.is_some() && green == cluster.status.blue_revision()
 }
 
-fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
+/// The command that continues the run in its present direction.
+fn continuation(run: &RunRecord, beginning: &Beginning<'_>) -> NextStep {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
-    let forward = |subcommand| beginning.command(subcommand).words(run.verify_flag());
     let stops = run
         .blue_green
         .as_ref()
@@ -159,7 +187,15 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         Fact::Known(None) => declared::command_to_finish(cluster, observed),
         _ => run.resume_command(&cluster.reference),
     };
-    let resume = NextStep::run(description, resume.args(snapshot_flag(run, beginning)));
+    NextStep::run(description, resume.args(snapshot_flag(run, beginning)))
+}
+
+fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
+    let Beginning {
+        cluster, observed, ..
+    } = *beginning;
+    let forward = |subcommand| beginning.command(subcommand).words(run.verify_flag());
+    let resume = continuation(run, beginning);
     if run.kind().only_evicts() {
         let template = observed.voters.known().and_then(|it| it.image.as_ref());
         let is_set_back = template.is_some() && template == run.from_image.as_ref();
@@ -179,9 +215,9 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     }
     let colours = run.blue_green.as_ref();
     let status = cluster.status.blue_green.clone().unwrap_or_default();
-    let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none()
-        && colours.is_none_or(|colours| !status.removes_blue(&colours.green));
-    let may_have_led = colours.is_none() && irreversible::may_have_led(run, observed).is_some();
+    let way_back = way_back_of(run, cluster, observed);
+    let can_roll_back = way_back != WayBack::Impossible;
+    let may_have_led = colours.is_none() && way_back == WayBack::Unknown;
     if let Some(abandoned) = &run.abandoned {
         let command = forward(upgrade_subcommand(cluster)).flag("--to", abandoned);
         if !can_roll_back {
@@ -230,6 +266,8 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     } else {
         None
     };
+    let may_lose_way_back =
+        matches!(&way_back, WayBack::Possible { ends_if_elected } if !ends_if_elected.is_empty());
     let promote = [NextStep::run(
         "To continue past the gate",
         forward("upgrade promote"),
@@ -240,7 +278,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         // waits until it has.
         Some(Until::Ready) => promote.chain(undo).chain([resume]).collect(),
         Some(Until::Cutover) => promote.chain(undo).collect(),
-        _ if run.took_over || missing_green(run, beginning).is_some() => {
+        _ if run.took_over || may_lose_way_back || missing_green(run, beginning).is_some() => {
             [resume].into_iter().chain(undo).collect()
         }
         _ => vec![resume],

@@ -8,7 +8,7 @@ use crate::model::{
     cluster_health::ClusterHealth,
     explanation::Cause,
     names::PodName,
-    run::{last_result::LastResult, record::RunRecord, run_kind::RunKind},
+    run::{last_result::LastResult, record::RunRecord, run_kind::RunKind, way_back::WayBack},
 };
 
 use super::{
@@ -190,6 +190,11 @@ fn facts(
             .as_ref()
             .map(|upgrade| format!("has an unfinished upgrade to {upgrade}")),
     );
+    fact(
+        "rollback",
+        Tone::Notice,
+        status.rollback.as_ref().map(rollback),
+    );
     for problem in &status.problems {
         fact("problem", Tone::Bad, Some(problem.clone()));
     }
@@ -239,6 +244,26 @@ fn facts(
         fact("unknown", Tone::Notice, Some(why.clone()));
     }
     facts
+}
+
+fn rollback(way_back: &WayBack) -> String {
+    match way_back {
+        WayBack::Possible { ends_if_elected } if ends_if_elected.is_empty() => {
+            "possible".to_owned()
+        }
+        WayBack::Possible { ends_if_elected } => {
+            let pods: Vec<&str> = ends_if_elected.iter().map(PodName::as_str).collect();
+            format!(
+                "possible, but an election could make the upgrade irreversible: the new version \
+                 has a vote on {}",
+                pods.join(", ")
+            )
+        }
+        WayBack::Impossible => "no longer possible, so the upgrade must be finished".to_owned(),
+        WayBack::Unknown => {
+            "may be impossible: there is no leader, and the new version may have led".to_owned()
+        }
+    }
 }
 
 /// Describes an unfinished run.

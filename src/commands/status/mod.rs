@@ -249,6 +249,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     let storage = storage_type::in_use(&observed, evidence.servers());
     let mut status = UpgradeStatus::of(&observed, &holder, assessment.health.clone());
     status.correct_pods(&assessment);
+    status.rollback = stuck_upgrade::way_back(&observed);
     status.silent_driver = silent_driver;
 
     if let Some(storage) = storage {

@@ -12,6 +12,7 @@ use crate::{
     },
     model::{
         kubernetes::workload::Pod,
+        names::PodName,
         observation::Observation,
         run::{
             action::Action,
@@ -154,6 +155,18 @@ pub(crate) fn may_have_led<'a>(run: &'a RunRecord, observed: &Observation) -> Op
     let newest = run.abandoned.iter().chain([&run.target.version]).max()?;
     let is_unknown = is_leaderless(observed) && shut_by(&run.from, run, observed).is_none();
     (is_unknown && is_one_way(&run.from, newest)).then_some(newest)
+}
+
+/// The servers whose election would pass the point of no return. Without the Raft configuration, each may vote.
+pub(crate) fn newer_voters(run: &RunRecord, observed: &Observation) -> Vec<PodName> {
+    let members = observed.membership.known();
+    let names = observed.candidates_for_leader().map(|it| &it.pod.name);
+    let newer = names.filter(|name| {
+        let version = observed.node(name).and_then(NodeView::version);
+        version.is_some_and(|it| is_one_way(&run.from, it))
+            && members.is_none_or(|list| list.peer(name).is_some_and(|it| it.voter))
+    });
+    newer.cloned().collect()
 }
 
 /// Whether a rollback is safe to suggest: no newer version is known or suspected to have passed the

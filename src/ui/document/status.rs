@@ -19,7 +19,7 @@ use crate::model::{
     kubernetes::chart_hold::ALL_PODS,
     names::{ClusterRef, PodName},
     observation::Observation,
-    run::{past_run::PastRun, pause::PauseRequest, record::RunRecord},
+    run::{past_run::PastRun, pause::PauseRequest, record::RunRecord, way_back::WayBack},
     version::Version,
 };
 
@@ -70,6 +70,9 @@ pub struct UpgradeStatus {
     pub silent_driver: Option<SilentDriver>,
     /// The record of an unfinished baoctl run.
     pub run: Option<RunRecord>,
+    /// Whether the unfinished upgrade can still be rolled back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) rollback: Option<WayBack>,
     /// The last run of the cluster's history.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) last_run: Option<PastRun>,
@@ -195,6 +198,7 @@ impl UpgradeStatus {
             lease_holder: None,
             silent_driver: None,
             run: None,
+            rollback: None,
             last_run: None,
             run_unreadable: None,
             operator_upgrade: None,
