@@ -25,6 +25,7 @@ mod trace;
 mod trial;
 mod workload;
 
+pub(crate) use self::operator::account::stopped_operator;
 pub use access::{serves_clusters, user};
 pub use adapter::{Access, Kube};
 pub(crate) use chart::remains::{Remains, find as find_remains};

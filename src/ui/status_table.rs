@@ -179,7 +179,10 @@ fn facts(
         status
             .lease_holder
             .as_ref()
-            .map(|holder| format!("{holder} (running)")),
+            .map(|holder| match status.lease_renewed_ago_s {
+                Some(ago) => format!("{holder}, which renewed its Lease {ago} s ago"),
+                None => holder.clone(),
+            }),
     );
     fact("run by", Tone::Bad, status.silent_driver.as_ref().map(gone));
     fact(

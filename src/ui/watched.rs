@@ -82,6 +82,7 @@ fn summarize(status: &Document) -> Summary {
     let mut status = status.clone();
     let mut problems = Vec::new();
     if let Document::UpgradeStatus(status) = &mut status {
+        status.lease_renewed_ago_s = None;
         if let Some(driver) = &mut status.silent_driver {
             driver.ago_s = 0;
         }

@@ -31,7 +31,7 @@ pub(crate) fn driver(
     let Some(renewed_at) = renewed_at else {
         return (Fact::Known(Some(holder)), None);
     };
-    let ago = Duration::try_from(now.duration_since(renewed_at)).unwrap_or_default();
+    let ago = since(renewed_at, now);
     if ago <= duration + CLOCKS {
         return (Fact::Known(Some(holder)), None);
     }
@@ -41,6 +41,11 @@ pub(crate) fn driver(
         ago_s: ago.as_secs(),
     };
     (Fact::Known(None), Some(silent))
+}
+
+/// The time since a renewal. It is zero if the holder's clock is ahead.
+pub(crate) fn since(renewed_at: Timestamp, now: Timestamp) -> Duration {
+    Duration::try_from(now.duration_since(renewed_at)).unwrap_or_default()
 }
 
 /// Watches a Lease that appears to have expired, to tell a dead holder from a live one whose clock

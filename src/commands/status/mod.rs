@@ -2,6 +2,7 @@
 
 pub(super) mod admission;
 pub(super) mod all_namespaces;
+mod operator;
 mod unattended;
 mod watch;
 
@@ -22,6 +23,7 @@ use super::{
 use crate::{
     bao::Transport,
     cli::{Cli, kind::KindArg, status::StatusArgs},
+    commands::connect::lease_holder::since,
     decide::{
         assessment::{assess, withdraw_outage},
         diagnosis::login_advice,
@@ -33,13 +35,14 @@ use crate::{
         },
         operator::{migration, safe_to_unpause::replaced_by_unpausing},
         repair::to_end,
+        run_choice::admission::required_flags,
         stuck_upgrade::{self, Recovery},
     },
     engine::{self, examine::Occasion},
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
-        assessment::Assessment,
+        assessment::{Assessment, ProblemId},
         cluster::{Cluster, Condition},
         config::pending_change::{Doubt, Pending},
         evidence::Evidence,
@@ -132,45 +135,72 @@ pub(super) async fn run(
         return session.leaving_no_token(watched).await;
     }
     let once = async {
-        let kubernetes = &session.kubernetes;
-        let history = within(
-            &kubernetes.clock,
-            kubernetes.request_timeout,
-            kubernetes.kube.history(),
-        );
-        let (mut report, history) = futures::join!(observe(), history);
-        report.status.last_run = history.unwrap_or_default().into_last_run();
-        Box::pin(unattended::report(&session, &mut report)).await;
-        if arguments.check {
-            report.check();
-        }
-        let has_problem = report.has_problem();
-        let Report {
-            mut status,
-            assessment,
-            ..
-        } = report;
-        status.require_a_response();
+        let status = once(&session, observe(), arguments, screen.format, data).await;
         let code = status.exit_code;
-        // Scripts take a next step for an unfinished upgrade, so only text has these.
-        if let Some(step) = assessment.before_restart.clone()
-            && screen.format == Format::Human
-        {
+        let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));
+        shown(screen.print(&document), code)
+    };
+    session
+        .leaving_no_token(signals::unless_stopped(Box::pin(once)))
+        .await
+}
+
+/// Completes one observation with the reads that `--watch` does not repeat.
+async fn once<T: Transport, C: Clock + Clone + 'static>(
+    session: &Session<T, C>,
+    observation: impl Future<Output = Report>,
+    arguments: &StatusArgs,
+    format: Format,
+    data: &VersionData,
+) -> UpgradeStatus {
+    let kubernetes = &session.kubernetes;
+    let history = within(
+        &kubernetes.clock,
+        kubernetes.request_timeout,
+        kubernetes.kube.history(),
+    );
+    let operator = operator::why_stopped(kubernetes, &session.cluster);
+    let (mut report, history, stopped) = futures::join!(observation, history, operator);
+    report.assessment.notes.extend(stopped);
+    report.status.last_run = history.unwrap_or_default().into_last_run();
+    Box::pin(unattended::report(session, &mut report)).await;
+    if arguments.check {
+        report.check();
+    }
+    let has_problem = report.has_problem();
+    let Report {
+        mut status,
+        assessment,
+        ..
+    } = report;
+    status.require_a_response();
+    // Scripts take a next step for an unfinished upgrade, so only text has these.
+    if format == Format::Human {
+        if let Some(step) = assessment.before_restart.clone() {
             status.advise([vec![step], status.next_steps.clone()].concat());
-        } else if screen.format == Format::Human
-            && code == ExitCode::Ok
+        } else if is_only_paused(&status, &assessment) {
+            let user = kubernetes.user().await.unwrap_or_default();
+            let resume = Command::baoctl("resume", &session.cluster.reference);
+            let resume = resume.args(required_flags(&session.cluster, None, &user));
+            status.advise(vec![NextStep::run("To end the pause", resume)]);
+        } else if status.exit_code == ExitCode::Ok
             && !has_problem
             && assessment.last_result.is_none()
         {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
-        status.assessment = Some(assessment);
-        let document = suggestions.document(Document::UpgradeStatus(Box::new(status)));
-        shown(screen.print(&document), code)
-    };
-    session
-        .leaving_no_token(signals::unless_stopped(once))
-        .await
+    }
+    status.assessment = Some(assessment);
+    status
+}
+
+/// Whether the cluster has a pause that none of the printed commands ends.
+fn is_only_paused(status: &UpgradeStatus, assessment: &Assessment) -> bool {
+    status.pause_requested.is_some()
+        && status.lease_holder.is_none()
+        && status.next_steps.is_empty()
+        && status.problems.is_empty()
+        && assessment.problem(ProblemId::RolloutHeld).is_none()
 }
 
 /// For a healthy cluster that has nothing else to do, suggests the upgrade to a newer version.
@@ -239,7 +269,9 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
 ) -> Report {
     let kube = session.kubernetes.with_deadlines();
     let (observed, lease) = futures::join!(observed(session), kube.lease());
-    let (holder, silent_driver) = driver(lease.into(), session.kubernetes.clock.wall());
+    let now = session.kubernetes.clock.wall();
+    let renewed_at = lease.iter().flatten().find_map(|it| it.renewed_at);
+    let (holder, silent_driver) = driver(lease.into(), now);
     let evidence = session
         .examiner()
         .examine(&observed, Occasion::Report)
@@ -251,6 +283,9 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     status.correct_pods(&assessment);
     status.rollback = stuck_upgrade::way_back(&observed);
     status.silent_driver = silent_driver;
+    if status.lease_holder.is_some() {
+        status.lease_renewed_ago_s = renewed_at.map(|it| since(it, now).as_secs());
+    }
 
     if let Some(storage) = storage {
         status.without_raft(storage);

@@ -2,7 +2,7 @@
 //! Deployments that run as that account.
 
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::PodSpec};
-use kube::{Api, Client, api::ListParams};
+use kube::{Api, Client, ResourceExt, api::ListParams};
 use serde_json::Value;
 
 use crate::{
@@ -94,22 +94,17 @@ pub(crate) async fn executor_image(
             Err(error) => return Err(error),
         },
     };
-    let api: Api<Deployment> = Api::namespaced(client.clone(), &account.namespace);
-    let deployments = match api.list(&ListParams::default()).await {
-        Ok(list) => list.items,
-        Err(error) => {
-            return Err(match port_error("deployments", error) {
-                PortError::Forbidden(_) => {
-                    unnamed(&format!("you cannot list the Deployments of {account}"))
-                }
-                error => error,
-            });
-        }
-    };
+    let deployments = deployments(client, &account)
+        .await
+        .map_err(|error| match error {
+            PortError::Forbidden(_) => {
+                unnamed(&format!("you cannot list the Deployments of {account}"))
+            }
+            error => error,
+        })?;
     let mut images: Vec<String> = deployments
         .into_iter()
         .filter_map(|deployment| deployment.spec?.template.spec)
-        .filter(|pod| pod.service_account_name.as_deref() == Some(account.name.as_str()))
         .filter_map(|pod| image_in(&pod, group))
         .collect();
     images.sort();
@@ -124,6 +119,32 @@ pub(crate) async fn executor_image(
             images.join(", ")
         ))),
     }
+}
+
+/// The Deployments that run as this account.
+async fn deployments(
+    client: &Client,
+    account: &OperatorAccount,
+) -> Result<Vec<Deployment>, PortError> {
+    let api: Api<Deployment> = Api::namespaced(client.clone(), &account.namespace);
+    let listed = api.list(&ListParams::default()).await;
+    let mut all = listed.map_err(|it| port_error("deployments", it))?.items;
+    all.retain(|it| {
+        let pod = it.spec.as_ref().and_then(|it| it.template.spec.as_ref());
+        pod.and_then(|it| it.service_account_name.as_ref()) == Some(&account.name)
+    });
+    Ok(all)
+}
+
+/// The operator's Deployment as `NAMESPACE/NAME`, if it has no Ready pod.
+pub(crate) async fn stopped_operator(client: &Client) -> Result<Option<String>, PortError> {
+    let account = find_operator(client).await?;
+    let all = deployments(client, &account).await?;
+    let first = all
+        .first()
+        .ok_or_else(|| PortError::NotFound("the operator's Deployment".to_owned()))?;
+    let is_ready = |it: &Deployment| it.status.as_ref().and_then(|it| it.ready_replicas) > Some(0);
+    Ok((!all.iter().any(is_ready)).then(|| format!("{}/{}", account.namespace, first.name_any())))
 }
 
 fn unnamed(why: &str) -> PortError {

@@ -64,6 +64,9 @@ pub struct UpgradeStatus {
     /// The baoctl process that holds the Lease, which keeps other baoctl processes from changing
     /// the cluster.
     pub lease_holder: Option<String>,
+    /// The seconds since `leaseHolder` last renewed the Lease. A process that was killed holds it until it expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lease_renewed_ago_s: Option<u64>,
     /// The baoctl process that did not renew its Lease in time, because it died or lost its
     /// connection.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -72,10 +75,10 @@ pub struct UpgradeStatus {
     pub run: Option<RunRecord>,
     /// Whether the unfinished upgrade can still be rolled back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) rollback: Option<WayBack>,
+    pub rollback: Option<WayBack>,
     /// The last run of the cluster's history.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) last_run: Option<PastRun>,
+    pub last_run: Option<PastRun>,
     /// The reason why the run record cannot be read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[cfg_attr(test, schemars(with = "Option<String>"))]
@@ -196,6 +199,7 @@ impl UpgradeStatus {
             pause_requested: None,
             operation_lock: None,
             lease_holder: None,
+            lease_renewed_ago_s: None,
             silent_driver: None,
             run: None,
             rollback: None,

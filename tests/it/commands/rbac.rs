@@ -126,7 +126,12 @@ fn each_command_works_with_its_least_privilege_role() {
         let (output, mut refused) =
             run_as(&server, (kind, Purpose::Status), "status prod -n vault");
         // These reads are optional, and the library's Role lacks them.
-        refused.retain(|it| it != "get controllerrevisions" && it != "get pods/exec");
+        let optional = [
+            "get controllerrevisions",
+            "get pods/exec",
+            "list validatingadmissionpolicies",
+        ];
+        refused.retain(|it| !optional.contains(&it.as_str()));
         let told = String::from_utf8_lossy(&output.stdout);
         assert!(told.contains("2.6.1"), "{output:?}");
         assert_eq!(refused, nodes, "{name}: status");

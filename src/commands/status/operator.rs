@@ -1,0 +1,31 @@
+//! Finds out whether the cluster's operator runs.
+
+use crate::{
+    commands::connect::session::KubeSession,
+    k8s,
+    model::cluster::Cluster,
+    ports::{Clock, within},
+};
+
+/// The evidence that no operator runs. A Role for one namespace cannot read the operator's Deployment, and
+/// then only a change that the operator has not processed shows it.
+pub(super) async fn why_stopped<C: Clock>(
+    kubernetes: &KubeSession<C>,
+    cluster: &Cluster,
+) -> Option<String> {
+    if !cluster.platform().is_reconciled() {
+        return None;
+    }
+    let read = k8s::stopped_operator(&kubernetes.own);
+    if let Ok(stopped) = within(&kubernetes.clock, kubernetes.request_timeout, read).await {
+        return stopped.map(|it| format!("no operator runs: Deployment {it} has no Ready pod"));
+    }
+    let seen = cluster.status.condition("Available")?.observed_generation?;
+    (seen < cluster.generation).then(|| {
+        format!(
+            "the operator may not be running: it has processed generation {seen} of the spec, but \
+             not {}",
+            cluster.generation
+        )
+    })
+}
