@@ -26,6 +26,7 @@ use crate::{
     error::Error,
     event::EventKind,
     model::{
+        advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
         exit_code::ExitCode,
         kubernetes::workload::Pod,
@@ -183,6 +184,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         if outcome.exit_code == ExitCode::Ok {
             show.result.warnings.extend(self.loose_ends(&outcome.run));
         }
+        if outcome.end == End::Finished
+            && let Some(step) = Box::pin(self.delete_old_claims(&outcome.run)).await
+        {
+            show.result.advise(vec![step]);
+        }
         // If this invocation took no snapshot, report the one that an earlier invocation has recorded.
         show.result.snapshot = show.result.snapshot.take().or(outcome.run.snapshot.clone());
         show.result.is_rollback = outcome.run.abandoned.is_some();
@@ -205,6 +211,23 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             (ExitCode::Ok, Some(error)) => Err(error.into()),
             (code, _) => Err(Exit::With(code)),
         }
+    }
+
+    /// The command that deletes the claims that this blue/green run and earlier ones have kept.
+    async fn delete_old_claims(&self, run: &RunRecord) -> Option<NextStep> {
+        let (current, _) = run.rising_and_falling()?;
+        let kubernetes = &self.session.kubernetes;
+        let read = kubernetes.kube.claims_of_other_revisions(current);
+        let claims = within(&kubernetes.clock, kubernetes.request_timeout, read)
+            .await
+            .ok()?;
+        let delete = Command::kubectl(&self.session.cluster.reference.namespace, "delete pvc");
+        (!claims.is_empty()).then(|| {
+            NextStep::run(
+                "No server uses these claims, which keep old Raft data. When you no longer need it",
+                delete.args(claims),
+            )
+        })
     }
 
     /// What a finished run leaves to the user.

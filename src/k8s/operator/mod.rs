@@ -19,4 +19,5 @@ pub(super) mod schema;
 pub(super) mod status;
 pub(super) mod status_field_owners;
 pub(super) mod status_writes;
+mod unused_claims;
 mod upgrade_account;

@@ -124,6 +124,20 @@ impl Revision {
         format!("data-{}", self.pod(cluster, ordinal))
     }
 
+    /// Whether this is the name of a voter's volume, with any computed revision or with none.
+    pub(crate) fn is_voter_volume(cluster: &str, volume: &str) -> bool {
+        let Some(rest) = volume.strip_prefix(&format!("data-{cluster}-")) else {
+            return false;
+        };
+        let is_hash =
+            |it: &str| it.len() == Self::DIGITS && it.bytes().all(|it| it.is_ascii_hexdigit());
+        let ordinal = rest
+            .split_once('-')
+            .filter(|(it, _)| is_hash(it))
+            .map_or(rest, |(_, it)| it);
+        ordinal.parse::<u32>().is_ok()
+    }
+
     /// The ordinal in the name of one of its volumes; `None` for any other
     /// name.
     #[must_use]
