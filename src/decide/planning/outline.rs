@@ -48,7 +48,10 @@ pub(crate) fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> P
         client_impact: if downtime::is_unavoidable(run) {
             Some("the cluster has no quorum and serves no requests while a pod restarts".to_owned())
         } else {
-            sent_to_sealed_pods(survey)
+            sent_to_sealed_pods(survey).or_else(|| {
+                let impact = "as each server stops, requests to it can fail for a few seconds";
+                run.kind().replaces_pods().then(|| impact.to_owned())
+            })
         },
         ..plan
     }
