@@ -8,7 +8,10 @@ use sha2::{Digest, Sha256};
 
 use crate::{
     k8s::names,
-    model::{cluster::Cluster, names::PodName},
+    model::{
+        cluster::Cluster,
+        names::{ClusterRef, PodName},
+    },
 };
 
 /// The executor's action that asks the leader to step down.
@@ -38,8 +41,54 @@ pub(crate) fn name(cluster: &str, run_id: &str) -> String {
     format!("{}-{hash:010x}", readable.trim_end_matches('-'))
 }
 
-/// Builds the Job that steps `leader` down.
-pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance: bool) -> Value {
+/// How the executor verifies the servers.
+struct Trust {
+    server_name: String,
+    /// The Secret and the key of the CA. Without one, the executor uses the system's CAs.
+    ca: Option<(String, &'static str)>,
+}
+
+impl Trust {
+    /// `spec` is that of the OpenBaoCluster. Returns `None` without TLS.
+    fn of(cluster: &ClusterRef, spec: &Value) -> Option<Self> {
+        let ClusterRef { namespace, name } = cluster;
+        let tls = &spec["tls"];
+        if tls["enabled"] == false {
+            return None;
+        }
+        if tls["mode"] != "ACME" {
+            return Some(Self {
+                server_name: format!("openbao-cluster-{name}.local"),
+                ca: Some((format!("{name}-tls-ca"), "ca.crt")),
+            });
+        }
+        let listed = tls["acme"]["domains"].as_array().into_iter().flatten();
+        let domains = listed
+            .chain([&tls["acme"]["domain"]])
+            .filter_map(Value::as_str);
+        let domain = domains.min_by_key(|it| !it.contains(".svc"));
+        let is_private = spec["configuration"]["acmeCARoot"].is_string();
+        let secret = spec["unseal"]["credentialsSecretRef"]["name"].as_str();
+        Some(Self {
+            server_name: domain
+                .map_or_else(|| format!("{name}-acme.{namespace}.svc"), str::to_owned),
+            ca: if is_private {
+                secret.map(|it| (it.to_owned(), "pki-ca.crt"))
+            } else {
+                None
+            },
+        })
+    }
+}
+
+/// Builds the Job that steps `leader` down. `spec` is that of the OpenBaoCluster.
+pub(crate) fn job(
+    cluster: &Cluster,
+    spec: &Value,
+    leader: &PodName,
+    image: &str,
+    maintenance: bool,
+) -> Value {
     let reference = &cluster.reference;
     let labels = names::labels(reference);
     let mut annotations = json!({
@@ -49,7 +98,41 @@ pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance:
     if maintenance {
         annotations[names::MAINTENANCE] = json!("true");
     }
-    let env = |name: &str, value: &str| json!({ "name": name, "value": value });
+    let mut variables = vec![
+        ("CLUSTER_NAMESPACE", reference.namespace.clone()),
+        ("CLUSTER_NAME", reference.name.clone()),
+        ("CLUSTER_REPLICAS", cluster.spec.replicas.to_string()),
+        ("UPGRADE_ACTION", ACTION.to_owned()),
+        ("UPGRADE_JWT_AUTH_ROLE", cluster.spec.jwt_role.clone()),
+    ];
+    // After a blue/green upgrade, the names of the pods have the revision.
+    let revision = cluster
+        .status
+        .blue_revision()
+        .filter(|it| it.controller_revision().is_none());
+    variables.extend(revision.map(|it| ("UPGRADE_BLUE_REVISION", it.as_str().to_owned())));
+    let token = json!({ "audience": "openbao-internal", "expirationSeconds": 3600, "path": "openbao-token" });
+    let mut volumes = vec![json!({
+        "name": "openbao-token",
+        "projected": { "defaultMode": 256, "sources": [{ "serviceAccountToken": token }] },
+    })];
+    let mount =
+        |name: &str, path: &str| json!({ "name": name, "mountPath": path, "readOnly": true });
+    let mut mounts = vec![mount("openbao-token", "/var/run/secrets/tokens")];
+    if let Some(Trust { server_name, ca }) = Trust::of(reference, spec) {
+        variables.push(("TLS_SERVER_NAME", server_name));
+        if let Some((secret, key)) = ca {
+            let items = json!([{ "key": key, "path": "ca.crt" }]);
+            variables.push(("TLS_CA_PATH", "/etc/bao/tls/ca.crt".to_owned()));
+            mounts.push(mount("tls-ca", "/etc/bao/tls"));
+            volumes.push(
+                json!({ "name": "tls-ca", "secret": { "secretName": secret, "items": items } }),
+            );
+        }
+    }
+    let env = variables
+        .iter()
+        .map(|(name, value)| json!({ "name": name, "value": value }));
     json!({
         "apiVersion": "batch/v1",
         "kind": "Job",
@@ -82,47 +165,21 @@ pub(crate) fn job(cluster: &Cluster, leader: &PodName, image: &str, maintenance:
                     "containers": [{
                         "name": CONTAINER,
                         "image": image,
-                        "env": [
-                            env("CLUSTER_NAMESPACE", &reference.namespace),
-                            env("CLUSTER_NAME", &reference.name),
-                            env("CLUSTER_REPLICAS", &cluster.spec.replicas.to_string()),
-                            env("UPGRADE_ACTION", ACTION),
-                            env("UPGRADE_JWT_AUTH_ROLE", &cluster.spec.jwt_role),
-                        ],
+                        "env": env.collect::<Vec<_>>(),
+                        // A quota rejects a pod without them.
+                        "resources": {
+                            "requests": { "cpu": "100m", "memory": "128Mi" },
+                            "limits": { "cpu": "500m", "memory": "512Mi" },
+                        },
                         "securityContext": {
                             "allowPrivilegeEscalation": false,
                             "capabilities": { "drop": ["ALL"] },
                             "readOnlyRootFilesystem": true,
                             "runAsNonRoot": true,
                         },
-                        "volumeMounts": [
-                            { "name": "tls-ca", "mountPath": "/etc/bao/tls", "readOnly": true },
-                            {
-                                "name": "openbao-token",
-                                "mountPath": "/var/run/secrets/tokens",
-                                "readOnly": true,
-                            },
-                        ],
+                        "volumeMounts": mounts,
                     }],
-                    "volumes": [
-                        {
-                            "name": "tls-ca",
-                            "secret": { "secretName": format!("{}-tls-ca", reference.name) },
-                        },
-                        {
-                            "name": "openbao-token",
-                            "projected": {
-                                "defaultMode": 256,
-                                "sources": [{
-                                    "serviceAccountToken": {
-                                        "audience": "openbao-internal",
-                                        "expirationSeconds": 3600,
-                                        "path": "openbao-token",
-                                    },
-                                }],
-                            },
-                        },
-                    ],
+                    "volumes": volumes,
                 },
             },
         },
@@ -142,6 +199,37 @@ mod tests {
         assert_eq!(
             name("prod", "prod-2"),
             "upgrade-prod-rolling-stepdown-leader-4d1d5bfeca"
+        );
+    }
+
+    #[test]
+    fn the_executor_trusts_what_the_servers_present() {
+        let cluster = ClusterRef {
+            namespace: "vault".to_owned(),
+            name: "prod".to_owned(),
+        };
+        let trust = |spec| Trust::of(&cluster, &spec).map(|it| (it.server_name, it.ca));
+        let own_ca = Some(("prod-tls-ca".to_owned(), "ca.crt"));
+        assert_eq!(
+            trust(json!({})),
+            Some(("openbao-cluster-prod.local".to_owned(), own_ca))
+        );
+        assert_eq!(trust(json!({ "tls": { "enabled": false } })), None);
+        let tls =
+            json!({ "mode": "ACME", "acme": { "domains": ["bao.example.com", "prod.vault.svc"] } });
+        assert_eq!(
+            trust(json!({ "tls": tls })),
+            Some(("prod.vault.svc".to_owned(), None))
+        );
+        let private = json!({
+            "tls": { "mode": "ACME" },
+            "configuration": { "acmeCARoot": "/etc/bao/seal-creds/ca.crt" },
+            "unseal": { "credentialsSecretRef": { "name": "seal" } },
+        });
+        let private_ca = Some(("seal".to_owned(), "pki-ca.crt"));
+        assert_eq!(
+            trust(private),
+            Some(("prod-acme.vault.svc".to_owned(), private_ca))
         );
     }
 

@@ -127,6 +127,13 @@ async fn a_finished_step_down_job_is_removed_and_the_new_one_awaited() {
         spec["containers"][0]["image"],
         "ghcr.io/dc-tec/openbao-upgrade:0.0.0"
     );
+    let tls_name = json!({ "name": "TLS_SERVER_NAME", "value": "openbao-cluster-prod.local" });
+    assert!(
+        spec["containers"][0]["env"]
+            .as_array()
+            .expect("variables")
+            .contains(&tls_name)
+    );
     assert_eq!(asked[6].line, format!("DELETE {path}/{name}"));
     assert_eq!(asked[6].body["propagationPolicy"], "Background");
     assert_eq!(asked.len(), 7);
