@@ -11,7 +11,7 @@ use super::{
     blue_green, late_pods,
 };
 use crate::{
-    decide::facts::{cluster_ids, leadership, members, storage_type},
+    decide::facts::{cluster_ids, leadership, storage_type},
     engine::WithDeadlines,
     model::{
         blue_green::colour_parts::ColourParts,
@@ -77,7 +77,7 @@ async fn settle_dispute(nodes: &impl BaoNodes, observed: &mut Observation) {
     let expected: Vec<PodName> = observed.workloads().flat_map(Workload::pod_names).collect();
     let list = nodes.membership(claimant, &expected).await.into();
     let unknown = std::mem::replace(&mut observed.membership, list);
-    members::match_by_ip(observed);
+    leadership::match_members(observed);
     if leadership::leader(observed).is_err() {
         observed.membership = unknown;
     }
@@ -188,7 +188,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         } else {
             members.await.into()
         };
-        members::match_by_ip(&mut observed);
+        leadership::match_members(&mut observed);
         if let (Fact::Known(list), Fact::Known(voters)) =
             (&mut observed.membership, &observed.voters)
             && list.autopilot.is_none()

@@ -7,6 +7,7 @@ use crate::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
         names::PodName,
+        repair::Goal,
         server::raft::{Membership, quorum},
     },
 };
@@ -118,4 +119,60 @@ fn former_pod_ips(context: Context<'_>, logged: &Membership) -> Option<Problem> 
                 ),
             ])
         })
+}
+
+/// Raft keeps the address with which a server was initialized, whatever its configuration says later.
+pub(super) fn loopback(context: Context<'_>, logged: Option<&Membership>) -> Option<Problem> {
+    let observed = context.observed;
+    let cluster = &observed.cluster.known()?.reference;
+    let peer = members::at_loopback(observed.membership.known().or(logged)?)?;
+    let name = peer.pod.as_ref().map_or(peer.id.as_str(), PodName::as_str);
+    let message = format!(
+        "Raft lists {name} at {}, where no other server can reach it",
+        peer.address
+    );
+    let mut configured = context
+        .evidence
+        .servers()
+        .iter()
+        .filter_map(|it| it.next.cluster_address.as_deref());
+    let values = configured.any(members::is_loopback).then(|| {
+        context.apply_values(
+            "To use the pods' DNS names, remove server.ha.clusterAddr from your values",
+        )
+    });
+    let leader = leadership::sole_claimant(observed).map(|it| &it.pod.name);
+    let repair = match (&peer.pod, leader) {
+        (Some(pod), Some(leader)) if pod == leader => {
+            let lost: Vec<PodName> = observed.possible_voters().filter(|it| it != pod).collect();
+            let effect = if lost.is_empty() {
+                "restarts the server"
+            } else {
+                "restarts the server and rebuilds the others from it. Do not move the leadership \
+                 before that"
+            };
+            NextStep::run(
+                format!("To store its configured cluster address, which {effect}"),
+                Goal::Quorum {
+                    survivor: pod.clone(),
+                    lost,
+                }
+                .command(cluster, ""),
+            )
+        }
+        (Some(pod), Some(_)) => NextStep::run(
+            "To join it again with its configured cluster address",
+            Goal::Member { pod: pod.clone() }.command(cluster, ""),
+        ),
+        _ => NextStep::run(
+            "Rebuild the list of members, which needs --accept-data-loss if they all run. To see \
+             what each server has",
+            Command::baoctl("repair quorum", cluster),
+        ),
+    };
+    Some(
+        Problem::new(ProblemId::LoopbackAddress, message)
+            .steps(values)
+            .steps([repair]),
+    )
 }

@@ -2,7 +2,7 @@
 
 use super::{pending_change, servers::Context};
 use crate::{
-    decide::safety::pod_deletion,
+    decide::{facts::maintenance, safety::pod_deletion},
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Role, Server},
@@ -103,6 +103,14 @@ impl Assessment {
             steps.iter().filter(is_harmless).cloned().collect()
         } else if self.has_endangered_volume {
             pod_deletion::without_restarts(steps)
+        } else if self.problem(ProblemId::LoopbackAddress).is_some() {
+            // No other server could keep the leadership.
+            let step_down = Some(maintenance::step_down());
+            steps
+                .iter()
+                .filter(|it| it.command != step_down)
+                .cloned()
+                .collect()
         } else {
             steps.to_vec()
         }

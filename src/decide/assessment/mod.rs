@@ -42,15 +42,18 @@ use super::{
     observed::voters_from_logs,
     safety::{cluster_health::cluster_health, quorum},
 };
-use crate::model::{
-    advice::{command::Command, next_step::NextStep},
-    assessment::{Assessment, Problem, ProblemId, Role, Server},
-    cluster_health::ClusterHealth,
-    evidence::Evidence,
-    kubernetes::workload::Workload,
-    names::PodName,
-    observation::Observation,
-    server::{backends::NamespaceSeal, node::NodeView, raft::Membership},
+use crate::{
+    decide::facts::members,
+    model::{
+        advice::{command::Command, next_step::NextStep},
+        assessment::{Assessment, Problem, ProblemId, Role, Server},
+        cluster_health::ClusterHealth,
+        evidence::Evidence,
+        kubernetes::workload::Workload,
+        names::PodName,
+        observation::Observation,
+        server::{backends::NamespaceSeal, node::NodeView, raft::Membership},
+    },
 };
 
 pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment {
@@ -95,7 +98,8 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     problems.extend(storage_change);
     let other_storage = storage_type::in_use(own, evidence.servers());
     if other_storage.is_none() {
-        problems.extend(repair::loopback(own).or_else(|| orphaned_voters(own)));
+        problems
+            .extend(addresses::loopback(context, logged.as_ref()).or_else(|| orphaned_voters(own)));
         problems.extend(addresses::problem(context, logged.as_ref()));
     }
     problems.extend(sealed_namespaces(&evidence.namespaces.found));
@@ -255,7 +259,11 @@ pub(crate) fn logged_members(observed: &Observation, evidence: &Evidence) -> Opt
     });
     let lines = logs.flat_map(|(_, lines)| lines).map(String::as_str);
     let names: Vec<PodName> = observed.possible_voters().collect();
-    Some(voters_from_logs::newest(lines, &names)?.members)
+    let mut list = voters_from_logs::newest(lines, &names)?.members;
+    if let Some(leader) = claimant {
+        members::match_leader(&mut list, leader);
+    }
+    Some(list)
 }
 
 /// The health of a cluster that has fewer voters than pods, as it does during a recovery or after the

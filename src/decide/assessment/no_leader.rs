@@ -46,6 +46,7 @@ impl Context<'_> {
             ProblemId::ServiceMissing,
             ProblemId::UnusedClaims,
             ProblemId::StaleAddress,
+            ProblemId::LoopbackAddress,
         ];
         if let Some(cause) = causes
             .into_iter()

@@ -85,6 +85,8 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
     let cluster = observed.cluster.known();
     let cluster = cluster.filter(|it| it.run.known().is_some() && !members::are_changing(observed));
     let whole = assessment.clone();
+    // No member can join or catch up reliably until that address has changed.
+    let cluster = cluster.filter(|_| whole.problem(ProblemId::LoopbackAddress).is_none());
     let cluster = cluster.map(|it| &it.reference);
     for problem in &mut assessment.problems {
         use ProblemId::{
@@ -208,22 +210,6 @@ fn replacement(
             }
         ))),
     }
-}
-
-pub(super) fn loopback(observed: &Observation) -> Option<Problem> {
-    let (survivor, address) = members::sole_loopback(observed)?;
-    let message = format!("Raft lists {survivor} at {address}, where no other server can reach it");
-    let command = Goal::Quorum {
-        survivor,
-        lost: Vec::new(),
-    }
-    .command(&observed.cluster.known()?.reference, "");
-    Some(
-        Problem::new(ProblemId::LoopbackAddress, message).steps([NextStep::run(
-            "To store its configured cluster address, which restarts the server",
-            command,
-        )]),
-    )
 }
 
 /// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the

@@ -6,6 +6,7 @@ use jiff::Timestamp;
 
 use super::{members, start_steps_done};
 use crate::model::{
+    fact::Fact,
     kubernetes::workload::{ContainerState, Pod, Workload},
     names::PodName,
     observation::Observation,
@@ -249,6 +250,22 @@ pub fn pod_at<'a>(pods: impl IntoIterator<Item = &'a Pod>, address: &str) -> Opt
     pods.into_iter().find(|pod| {
         pod.pod.name.as_str() == label || pod.ip.as_deref().is_some_and(|ip| ip == host)
     })
+}
+
+/// Whether this server leads, and lists itself at a loopback address.
+pub(crate) fn leads_at_loopback(pod: &PodName, observed: &Observation) -> bool {
+    let peer = observed.membership.known().and_then(|it| it.peer(pod));
+    sole_claimant(observed).is_some_and(|it| it.pod.name == *pod)
+        && peer.is_some_and(|it| members::is_loopback(&it.address))
+}
+
+/// Finds the pods of the members whose ID and address name none.
+pub(crate) fn match_members(observed: &mut Observation) {
+    let leader = sole_claimant(observed).map(|it| it.pod.name.clone());
+    if let (Some(leader), Fact::Known(list)) = (leader, &mut observed.membership) {
+        members::match_leader(list, &leader);
+    }
+    members::match_by_ip(observed);
 }
 
 /// Whether any server that responds claims to be the leader.

@@ -37,8 +37,21 @@ pub(crate) fn has_ip(pod: &Pod, address: &str) -> bool {
     ip_of(address).is_some_and(|listed| pod.ip.as_ref().is_some_and(|it| it.parse() == Ok(listed)))
 }
 
-/// Finds the pods of the members that have a generated ID and a pod IP as their address, so that
-/// neither names a pod.
+/// Finds the leader in its own list, if neither its ID nor its loopback address names its pod.
+pub(crate) fn match_leader(list: &mut Membership, leader: &PodName) {
+    if list.peer(leader).is_some() {
+        return;
+    }
+    let mut unmatched = list
+        .peers
+        .iter_mut()
+        .filter(|it| it.pod.is_none() && is_loopback(&it.address));
+    if let Some(peer) = unmatched.next() {
+        peer.pod = Some(leader.clone());
+    }
+}
+
+/// Finds the pods of the members that have a generated ID and an IP address, so that neither names a pod.
 pub(crate) fn match_by_ip(observed: &mut Observation) {
     let (Fact::Known(list), Fact::Known(set)) = (&mut observed.membership, &observed.voters) else {
         return;
@@ -155,14 +168,11 @@ pub(crate) fn is_generated_id(id: &str) -> bool {
 pub(crate) fn is_loopback(address: &str) -> bool {
     ["127.", "localhost:", "[::1]"]
         .iter()
-        .any(|it| address.starts_with(it))
+        .any(|it| address.trim_start_matches("https://").starts_with(it))
 }
 
-/// The only server and its address, if Raft lists it at a loopback address.
-pub(crate) fn sole_loopback(observed: &Observation) -> Option<(PodName, &str)> {
-    let set = observed.voters.known().filter(|it| it.replicas == 1)?;
-    match &observed.membership.known()?.peers[..] {
-        [peer] if is_loopback(&peer.address) => Some((PodName::of(&set.name, 0), &peer.address)),
-        _ => None,
-    }
+/// The member whose address only that server itself can reach. Any other leader would send that member's
+/// entries to itself, and step down.
+pub(crate) fn at_loopback(list: &Membership) -> Option<&Peer> {
+    list.peers.iter().find(|it| is_loopback(&it.address))
 }

@@ -2,9 +2,9 @@
 
 use super::{Removal, View};
 use crate::{
-    decide::facts::leadership,
+    decide::facts::{leadership, maintenance},
     model::{
-        assessment::Server,
+        assessment::{Problem, Role, Server, Severity},
         kubernetes::workload::Pod,
         names::PodName,
         server::raft::{Membership, quorum},
@@ -16,9 +16,22 @@ use crate::{
 pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, String> {
     let leader = view.leader().ok_or("the cluster has no leader")?;
     if leader.pod.name == *pod {
-        return Err(format!(
-            "{pod} is the leader; to move the leadership, run `bao operator step-down`"
-        ));
+        let is_successor =
+            |it: &Server| it.pod != *pod && it.role == Role::Voter && it.condition.is_none();
+        let is_trouble = |it: &Problem| it.severity != Severity::Warning && !it.pods.contains(pod);
+        let assessment = &view.assessment;
+        return Err(
+            if assessment.servers.iter().any(is_successor)
+                && !assessment.problems.iter().any(is_trouble)
+            {
+                format!(
+                    "{pod} is the leader; to move the leadership, run `{}`",
+                    maintenance::step_down()
+                )
+            } else {
+                format!("{pod} is the leader, and no other server is known to be able to take over")
+            },
+        );
     }
     if view.removal != Removal::Required {
         let mut others = view.assessment.servers.iter().filter(|it| {

@@ -17,7 +17,7 @@ pub(super) fn consequences(repair: &Repair, view: &View) -> Vec<String> {
                  expired leases"
                     .to_owned()
             }
-            Step::Recover { pod, .. } if repair.volumes.len() == 1 => {
+            Step::Recover { pod, .. } if repair.volumes.len() == 1 || view.leader().is_some() => {
                 format!("The cluster is down while {pod} restarts")
             }
             Step::Recover { pod, .. } => format!(

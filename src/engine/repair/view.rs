@@ -6,7 +6,7 @@ use super::Repairer;
 use crate::{
     decide::{
         assessment::{assess, without},
-        facts::{cluster_ids, leadership, members, server_log::OTHER_TLS_KEY, storage_type},
+        facts::{cluster_ids, leadership, server_log::OTHER_TLS_KEY, storage_type},
         observed::voters_from_logs::{NAMES_MEMBER, newest},
         repair::{REMOVE_PEER, Removal, View, check_token, kept_cluster, resolve_mirrors},
     },
@@ -262,7 +262,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         };
         if observed.membership.known().is_none() {
             observed.membership = ports.nodes.membership(&leader, &names).await.into();
-            members::match_by_ip(observed);
+            leadership::match_members(observed);
         }
         if let Fact::Known(list) = &mut observed.membership {
             if list.autopilot.is_none() && list.peers.iter().any(|peer| !peer.voter) {

@@ -3,7 +3,7 @@
 use super::{Act, Decision, Pass, files, store};
 use crate::{
     decide::{
-        facts::pod_failure,
+        facts::{leadership, pod_failure},
         repair::{removal, steps, survivor, temporary},
     },
     model::{
@@ -31,6 +31,11 @@ impl Pass<'_> {
             return removal::may_remove(pod, view).err().map(Decision::Wait);
         }
         match &repair.goal {
+            Goal::Quorum { survivor, .. }
+                if leadership::leads_at_loopback(survivor, &view.observed) =>
+            {
+                None
+            }
             Goal::Quorum { survivor, .. } if is_ahead(|it| matches!(it, Step::Recover { .. })) => {
                 match survivor::check_lost(view) {
                     Err(refusal) => Some(Decision::Fail(refusal.run(

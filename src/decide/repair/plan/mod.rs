@@ -145,11 +145,11 @@ pub(crate) fn propose(
     })?;
     draft.keeps_key(&steps);
     hide_self_init(&mut steps, set, view);
-    let newest = || {
-        set.pods
-            .iter()
-            .max_by_key(|it| image_version::of_pod(it, observed))
-    };
+    let may_be_outvoted = draft.volumes.len() > 1 && view.leader().is_none();
+    let newest = set
+        .pods
+        .iter()
+        .max_by_key(|it| image_version::of_pod(it, observed));
     let repair = Repair {
         id: request.id.clone(),
         user: request.user.clone(),
@@ -158,13 +158,13 @@ pub(crate) fn propose(
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
         paused_before: cluster.spec.paused,
         cluster_id,
-        image: (view.leader().or_else(newest)).and_then(|it| it.image.clone()),
+        image: view.leader().or(newest).and_then(|it| it.image.clone()),
         seal: pins::working_seal(&request.id, view),
         cancelled: None,
         pins: Some(pins::current(&request.id, set, view)),
         temporary_shares: None,
         survivor_index: match &request.goal {
-            Goal::Quorum { survivor, .. } if draft.volumes.len() > 1 => view.last_index(survivor),
+            Goal::Quorum { survivor, .. } if may_be_outvoted => view.last_index(survivor),
             _ => None,
         },
         volumes: draft.volumes,

@@ -3,7 +3,7 @@
 use super::Draft;
 use crate::{
     decide::{
-        facts::{absent_servers, held_back, image_version, members, versions},
+        facts::{absent_servers, held_back, image_version, leadership, members, versions},
         repair::{
             View, checks, joined,
             loss::{self, Loss},
@@ -77,16 +77,20 @@ impl<'a> Draft<'a> {
             );
             return Err(Refusal::usage(why));
         }
-        if let Some(leader) = view.leader()
-            && members::sole_loopback(&view.observed).is_some()
-        {
-            return self.readdress(leader);
-        }
-        let survivor = self.survivor(name)?;
+        // Raft has no other way to change the address of a server that must stay the leader.
+        let leader = view
+            .leader()
+            .filter(|it| leadership::leads_at_loopback(&it.pod.name, &view.observed));
+        let leader = leader.filter(|it| it.pod.name == *name);
+        let survivor = leader.map_or_else(|| self.survivor(name), Ok)?;
         self.check(checks::no_read_replicas(view));
-        self.check_nodes_off(uncompared::exist(view));
-        self.compare(name, &others);
-        self.may_lead(survivor)?;
+        self.check_nodes_off(leader.is_none() && uncompared::exist(view));
+        if leader.is_some() {
+            self.compare_with_leader(&others);
+        } else {
+            self.compare(name, &others);
+            self.may_lead(survivor)?;
+        }
         self.volumes.push(checks::volume(name, view)?);
         self.check(checks::keeps_seal(name, view));
         let mut blocked = Vec::new();
@@ -94,18 +98,15 @@ impl<'a> Draft<'a> {
         for pod in &others {
             self.check(checks::rejoins(pod, survivor, self.set, view));
             match self.clears(pod)? {
-                Step::SetAside { pod } if view.blank.contains(&pod) => {}
+                // An empty server can still run with the loopback address.
+                Step::SetAside { pod } if leader.is_none() && view.blank.contains(&pod) => {}
                 Step::SetAside { pod } => blocked.push(pod),
                 step => renewals.push(step),
             }
         }
         self.check_new_volumes_can_be_read(name, &others);
         let fence = self.fence_absent(name)?;
-        let address = raft_address(survivor, view).ok_or_else(|| {
-            Refusal::new(format!("the Raft address of {name} is unknown")).hint(
-                "Pass a token from before the outage that can read sys/storage/raft/configuration",
-            )
-        })?;
+        let address = self.address(survivor)?;
         let mut steps = vec![Step::TrySave { pod: name.clone() }];
         // Stop the other servers first. If they returned, they could elect a leader with the old
         // data and depose the survivor.
@@ -127,6 +128,13 @@ impl<'a> Draft<'a> {
             pod: name.clone(),
             restart: Restart::Undecided,
         });
+        let running = view
+            .server(name)
+            .and_then(|it| configured_address(it.running.as_ref()?));
+        if running.is_some_and(members::is_loopback) {
+            self.check(checks::keeps_image(name, survivor, self.set, view));
+            steps.push(Step::replace(name));
+        }
         steps.extend(self.rebuilds(&others, &blocked));
         steps.extend(fence.release);
         steps.push(Step::Verify);
@@ -155,44 +163,53 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Changes the address of the only server, for which Raft has no other way than a recovery.
-    fn readdress(&mut self, leader: &Pod) -> Result<Vec<Step>, Refusal> {
+    /// The survivor's address in the new Raft configuration. The others must be able to reach it.
+    fn address(&mut self, survivor: &Pod) -> Result<String, Refusal> {
         let view = self.view;
-        let pod = &leader.pod.name;
-        self.volumes.push(checks::volume(pod, view)?);
-        self.check(checks::keeps_seal(pod, view));
-        self.check(checks::keeps_address(pod, view));
-        let server = view.server(pod);
-        let address = server
-            .and_then(|it| configured_address(&it.next))
-            .filter(|it| !members::is_loopback(it))
-            .ok_or_else(|| {
-                Refusal::new(format!(
-                    "{pod} has no cluster address that other servers can reach"
-                ))
-                .run(
-                    "Set cluster_addr to the pod's DNS name. In the Helm chart, remove \
-                     server.ha.clusterAddr. Then run",
-                    self.request.command(&self.cluster.reference),
-                )
-            })?;
-        let mut steps = vec![
-            Step::TrySave { pod: pod.clone() },
-            Step::Recover {
-                pod: pod.clone(),
-                address: address.to_owned(),
-            },
-            Step::Lead {
-                pod: pod.clone(),
-                restart: Restart::Undecided,
-            },
-        ];
-        if server.and_then(|it| configured_address(it.running.as_ref()?)) != Some(address) {
-            self.check(checks::keeps_image(pod, leader, self.set, self.view));
-            steps.push(Step::replace(pod));
+        let name = &survivor.pod.name;
+        let current = raft_address(survivor, view).ok_or_else(|| {
+            Refusal::new(format!("the Raft address of {name} is unknown")).hint(
+                "Pass a token from before the outage that can read sys/storage/raft/configuration",
+            )
+        })?;
+        let running = view
+            .server(name)
+            .and_then(|it| configured_address(it.running.as_ref()?));
+        if !members::is_loopback(&current) && !running.is_some_and(members::is_loopback) {
+            return Ok(current);
         }
-        steps.push(Step::Verify);
-        Ok(steps)
+        self.check(checks::keeps_address(name, view));
+        let next = view
+            .server(name)
+            .and_then(|it| configured_address(&it.next));
+        let next = next
+            .filter(|it| !members::is_loopback(it))
+            .map(str::to_owned);
+        next.ok_or_else(|| {
+            Refusal::new(format!(
+                "{name} has no cluster address that other servers can reach"
+            ))
+            .run(
+                "Set cluster_addr to the pod's DNS name. In the Helm chart, remove \
+                 server.ha.clusterAddr. Then run",
+                self.request.command(&self.cluster.reference),
+            )
+        })
+    }
+
+    /// A leader has every write that its members have acknowledged, but not the data of other servers.
+    fn compare_with_leader(&mut self, others: &[PodName]) {
+        let view = self.view;
+        for pod in others {
+            let is_covered = match view.condition(pod) {
+                Some(ProblemId::Empty) => true,
+                Some(ProblemId::AheadOfLeader | ProblemId::SeveralClusters) => false,
+                _ => view.peer(pod).is_some() || !view.inventory.may_have_volume(pod),
+            };
+            if !is_covered {
+                self.risk(format!("{pod} may hold data that the leader lacks"), None);
+            }
+        }
     }
 
     /// Refuses a survivor whose version can no longer become leader. Also refuses one that would
