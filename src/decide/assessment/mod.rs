@@ -139,7 +139,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
         storage::without_quorum(&mut assessment, own);
     } else {
         assessment.problems.extend(context.no_leader(&assessment));
-        repair::add_steps(&mut assessment, own);
+        repair::add_steps(&mut assessment, context);
     }
     requests::add_restart(&mut assessment, context);
     repair::add_remedies(&mut assessment, own, &evidence.inventory);

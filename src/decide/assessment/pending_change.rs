@@ -1,13 +1,17 @@
 //! Warns before advice that creates a pod, if that pod would get a change that nothing has checked.
 
-use crate::model::{
-    advice::next_step::NextStep,
-    config::pending_change::{Doubt, Pending, PendingChange, TemplateDifference},
-    evidence::Evidence,
-    image,
-    kubernetes::workload::{Pod, Workload},
-    names::PodName,
-    observation::Observation,
+use super::Context;
+use crate::{
+    decide::facts::{image_version, leadership},
+    model::{
+        advice::next_step::NextStep,
+        config::pending_change::{Doubt, Pending, PendingChange, TemplateDifference},
+        evidence::Evidence,
+        image,
+        kubernetes::workload::{Pod, Workload},
+        names::PodName,
+        observation::Observation,
+    },
 };
 
 /// The warning for a template whose image differs from that of a pod. If the new pods elect a leader,
@@ -26,6 +30,28 @@ pub(super) fn of_image(observed: &Observation) -> Option<NextStep> {
     Some(NextStep::note(format!(
         "The pod template has {next}, but {data}. Unless the data already belongs to the \
          template's version, set the previous image first: new pods could upgrade it irreversibly"
+    )))
+}
+
+/// The step without which a repair would refuse to give a member the template's image.
+pub(super) fn revert_image(context: Context<'_>) -> Option<NextStep> {
+    let observed = context.observed;
+    observed.user_managed()?;
+    let set = observed
+        .voters
+        .known()
+        .filter(|it| !it.withholds_template())?;
+    let leader = leadership::sole_claimant(observed)?;
+    let next = set.image.as_deref()?;
+    if is_confirmed(observed)
+        || has_same_image(leader, set)
+        || image_version::is_patch_of(next, leader, observed)
+    {
+        return None;
+    }
+    let running = leader.image.as_deref()?;
+    Some(context.apply_values(&format!(
+        "A repair cannot apply {next}, so first set the image back to {running} in your values"
     )))
 }
 

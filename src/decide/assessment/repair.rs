@@ -1,6 +1,6 @@
 //! Decides whether it is safe to replace a server's data, and suggests `baoctl repair` commands.
 
-use super::pending_change;
+use super::{Context, pending_change};
 use crate::{
     decide::facts::{absent_servers, members, out_of_service},
     model::{
@@ -79,7 +79,8 @@ pub(super) fn add_remedies(
 
 /// Adds a `baoctl repair` command to each problem that a repair can solve. If it may be unsafe to
 /// replace the data of a damaged or disconnected server, adds a warning to keep the volume instead.
-pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
+pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
+    let observed = context.observed;
     // Suggest no command during a blue/green upgrade, which creates and removes its own servers. Do
     // the same if the run record is unreadable, because such an upgrade could then be in progress.
     let cluster = observed.cluster.known();
@@ -118,6 +119,12 @@ pub(super) fn add_steps(assessment: &mut Assessment, observed: &Observation) {
             .pods
             .iter()
             .filter_map(|pod| replacement(pod, id, cluster, &whole, observed));
+        let steps: Vec<NextStep> = steps.collect();
+        if steps.iter().any(|it| it.command.is_some()) {
+            problem
+                .next_steps
+                .extend(pending_change::revert_image(context));
+        }
         problem.next_steps.extend(steps);
     }
 }

@@ -1,5 +1,6 @@
 //! Which OpenBao version an image contains. The tag is only a hint.
 
+use super::versions::is_one_way;
 use crate::model::{
     image::{repository, tag},
     kubernetes::workload::Pod,
@@ -76,6 +77,19 @@ pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'
 /// The version that the tag of the voters' template states.
 pub(crate) fn of_template(observed: &Observation) -> Option<Version> {
     by_tag(observed.voters.known()?.image.as_deref()?, observed)
+}
+
+/// Whether `image` is a later patch release of the one that `pod` runs, so that the cluster can return from it.
+pub(crate) fn is_patch_of(image: &str, pod: &Pod, observed: &Observation) -> bool {
+    let is_related = pod
+        .image
+        .as_deref()
+        .is_some_and(|it| repository(it) == repository(image));
+    let versions = of_pod(pod, observed).zip(by_tag(image, observed));
+    is_related
+        && versions.is_some_and(|(now, next)| {
+            now < next && now.line() == next.line() && !is_one_way(&now, &next)
+        })
 }
 
 /// The version that every voter reports, if they all respond and agree.

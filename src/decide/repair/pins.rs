@@ -3,7 +3,7 @@
 use super::View;
 use crate::{
     decide::{
-        facts::{members, pod_failure, storage_advice::Release},
+        facts::{image_version, members, pod_failure, storage_advice::Release},
         run_choice::Refusal,
     },
     model::{
@@ -258,8 +258,15 @@ pub(super) fn expected_image<'a>(repair: &'a Repair, view: &'a View) -> Option<&
                     && set.current_revision == leader.revision
             })
     };
+    // One member can take a pending patch release, as the first standby of an upgrade does.
+    let takes_patch = |leader: &Pod| {
+        matches!(repair.goal, Goal::Member { .. })
+            && confirmed_image(repair)
+                .is_some_and(|it| image_version::is_patch_of(it, leader, &view.observed))
+    };
     let leader = view.leader().filter(|it| {
         leader_has_the_data
+            && !takes_patch(it)
             && !is_upgrading
             && !is_held(it)
             && repair

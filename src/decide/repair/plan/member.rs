@@ -4,7 +4,7 @@ use super::Draft;
 use crate::{
     decide::{
         assessment::{has_data_of, ways_to_keep},
-        facts::cluster_ids,
+        facts::{cluster_ids, image_version},
         repair::{Removal, checks, new_volume, removal::may_remove},
         run_choice::Refusal,
     },
@@ -57,7 +57,17 @@ impl Draft<'_> {
             let hint = format!("Wait until {lower} is Ready. If it stays unready, repair it first");
             return Err(self.status(why).hint(hint));
         }
-        self.check(checks::rejoins(pod, leader, self.set, view));
+        let next = checks::next_image(pod, self.set);
+        if let Some(patch) =
+            next.filter(|it| image_version::is_patch_of(it, leader, &view.observed))
+        {
+            self.warnings.push(format!(
+                "{pod} restarts with the pending patch release {patch}. The other servers keep \
+                 their version"
+            ));
+        } else {
+            self.check(checks::rejoins(pod, leader, self.set, view));
+        }
         // An unfinished upgrade has checked its own change of the seal.
         if view.observed.recorded_run().is_none() {
             self.check(checks::keeps_seal(&leader.pod.name, view));
