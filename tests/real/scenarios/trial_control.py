@@ -22,6 +22,7 @@ from .trial_case import (
     IRREVERSIBLE,
     NEW,
     OLD,
+    REFUSED,
     REPLACEMENT,
     RESTART,
     Tried,
@@ -80,7 +81,8 @@ def openshift(ctx: Context) -> Entry:
         for level in ("baseline", "restricted"):
             enforce_pod_security(ctx, level)
             before = pod_uids(user.cluster)
-            expect(user.upgrade(*RESTART), "warn", "")
+            expect(user.upgrade(*RESTART, expect=REFUSED), "unknown", "could not run")
+            user.upgrade(*RESTART, "--ignore-check", "trial.server")
             renewed(before, user.cluster)
             check_secret(user.cluster)
     return entry(OLD, OLD, replicas=1, exit_code=0)

@@ -117,7 +117,8 @@ def kms(ctx: Context) -> Entry:
             expect(user.upgrade(*RESTART, expect=REFUSED), "fail", "kms:Decrypt is denied")
             cloud.denied = ()
         cloud.blocks = user.is_trial
-        expect(user.upgrade(*RESTART), "warn", cloud.address)
+        with untouched(cluster):
+            expect(user.upgrade(*RESTART, expect=REFUSED), "unknown", cloud.address)
         cloud.blocks = lambda _: False
         config = f'plugin_directory = "{PLUGIN_DIRECTORY}"\nplugin_auto_download = true\n'
         cluster.helm_upgrade(image_of(NEW), extra_config=config + stanza(cloud, "kms", "awskms"), plugin_volume=True)

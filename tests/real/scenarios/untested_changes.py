@@ -74,7 +74,7 @@ def asks_again(ctx: Context) -> Entry:
         dialogue.read_to("[y/N]")
         with quota(ctx, {"pods": "1"}):
             dialogue.press("y\r")
-            check_mentions(dialogue.answer("[y/N]", second_answer), "quota", "Continue")
+            check_mentions(dialogue.answer("[y/N]", second_answer), "quota", "Accept the risk")
             dialogue.finish(exit_code)
 
     with untouched(cluster):
@@ -99,8 +99,8 @@ def operator_spec(ctx: Context) -> Entry:
         check(pod_uids(cluster) == before, "the refused upgrade replaced the pod")
 
         cluster.patch("openbaoclusters", "prod", {"spec": {"audit": None, "configuration": {"logLevel": "debug"}}})
-        run = upgrade(ctx, NEW, *flags).finish()
-    expect(run.result, "warn", "configuration", "operator.spec")
+        expect(upgrade(ctx, NEW, *flags).finish(REFUSED).result, "fail", "configuration", "operator.spec")
+        run = upgrade(ctx, NEW, *flags, "--ignore-check", "operator.spec").finish()
     check(set(cluster.versions().values()) == {NEW}, f"the server runs {cluster.versions()}")
     return entry(OLD, NEW, [run], beside, replicas=1)
 

@@ -2,7 +2,18 @@
 //! the server as soon as the claim is bound, so the server's own report is the proof.
 
 use super::{Decision, Grace, Pass, store};
-use crate::{decide::{facts::{held_back, pod_failure, members}, repair::survivor}, model::{assessment::ProblemId, names::PodName, repair::{Goal, Step}, server::raft::quorum}};
+use crate::{
+    decide::{
+        facts::{held_back, leadership, pod_failure},
+        repair::survivor,
+    },
+    model::{
+        assessment::ProblemId,
+        names::PodName,
+        repair::{Goal, Step},
+        server::raft::quorum,
+    },
+};
 
 impl Pass<'_> {
     /// Whether a server must start empty, although the repair has not changed the files on its claim.
@@ -88,10 +99,14 @@ impl Pass<'_> {
         let view = self.view;
         let mut unproven: Vec<PodName> = self.set.pod_names().collect();
         // A leader that only needs another address shows which servers have never voted.
-if view.leader().is_some_and(|it| members::leads_at_loopback(&it.pod.name, &view.observed)) {
-    unproven.retain(|pod| view.peer(pod).is_some());
-}
-unproven.retain(|pod| { self.relies_on_empty_claim(pod) && view.health(pod).is_none_or(|it| it.initialized)
+        if view
+            .leader()
+            .is_some_and(|it| leadership::leads_at_loopback(&it.pod.name, &view.observed))
+        {
+            unproven.retain(|pod| view.peer(pod).is_some());
+        }
+        unproven.retain(|pod| {
+            self.relies_on_empty_claim(pod) && view.health(pod).is_none_or(|it| it.initialized)
         });
         let first = unproven.first()?;
         if let Err(refusal) = survivor::check_lost(view) {
