@@ -5,7 +5,7 @@ use crate::{
     decide::facts::{absent_servers, members, out_of_service},
     model::{
         advice::next_step::NextStep,
-        assessment::{Assessment, Problem, ProblemId, Role, Server},
+        assessment::{Assessment, ProblemId, Role, Server},
         inventory::Inventory,
         names::{ClusterRef, PodName},
         observation::Observation,
@@ -94,7 +94,15 @@ pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
             AheadOfLeader, Blocked, CorruptData, Empty, NodeLost, Removed, SeveralClusters,
             StaleAddress, VolumeFull, VolumeUnavailable,
         };
-        let id = problem.id;
+        let has_diverged = problem
+            .pods
+            .iter()
+            .any(|it| context.divergence(it).is_some());
+        // Such a log needs the same repair as a damaged one.
+        let id = match problem.id {
+            ProblemId::NotReplicating if has_diverged => CorruptData,
+            id => id,
+        };
         // A removed server keeps naming its last leader, so the members are then unknown.
         let may_be_removed =
             id == ProblemId::NotReplicating && observed.membership.known().is_none();

@@ -18,6 +18,7 @@ use crate::{
     model::{
         advice::{command::Command, evidence_line::EvidenceLine, next_step::NextStep},
         assessment::{Problem, ProblemId},
+        config::server_config,
         evidence::{Evidence, TestRead},
         fact::Fact,
         kubernetes::workload::{ContainerState, Pod},
@@ -95,6 +96,7 @@ impl<'a> Context<'a> {
         use ProblemId::{Empty, NotReplicating, Sealed, StartFailing, Unavailable};
         let mut problem = self
             .infrastructure(name)
+            .or_else(|| self.recovery_mode(name))
             .or_else(|| self.differs(name))
             .or_else(|| self.stalled(name))
             .or_else(|| self.seal_migration(name))
@@ -172,6 +174,35 @@ impl<'a> Context<'a> {
                 .ready_since
                 .is_some_and(|it| it.duration_since(started) > STATUS_DELAY)
             && leadership::followed(self.observed).is_some_and(|it| it != pod.pod.name)
+    }
+
+    fn recovery_mode(self, name: &PodName) -> Option<Problem> {
+        let server = server_config::find(self.evidence.servers(), name)?;
+        if !server.running.as_ref()?.is_in_recovery_mode || self.responds(name) {
+            return None;
+        }
+        let message =
+            format!("{name} runs in recovery mode, so it serves no requests and has no vote");
+        let values = server
+            .next
+            .is_in_recovery_mode
+            .then(|| self.apply_values("Remove -recovery from server.extraArgs in your values"));
+        let restart = NextStep::run(
+            "To leave that mode, restart the pod. Then run baoctl status again",
+            self.kubectl("delete pod").arg(name),
+        );
+        let problem = Problem {
+            may_clear: false,
+            ..Problem::new(ProblemId::Unavailable, message)
+        };
+        Some(problem.steps(values).steps([restart]))
+    }
+
+    /// The log line that shows that a standby can never catch up, because its Raft log has another history.
+    pub(super) fn divergence(self, name: &PodName) -> Option<&'a String> {
+        self.log(name)
+            .iter()
+            .rfind(|it| it.contains(server_log::NO_COMMON_ENTRY))
     }
 
     fn differs(self, name: &PodName) -> Option<Problem> {
@@ -586,6 +617,16 @@ impl<'a> Context<'a> {
                 "{name} does not replicate: it stays at Raft index {applied}, and the leader is \
                  at {committed}"
             );
+            if let Some(line) = self.divergence(name) {
+                let message = format!(
+                    "{message}; their Raft logs have diverged, as they do after recovery mode"
+                );
+                let problem = Problem {
+                    may_clear: false,
+                    ..Problem::new(ProblemId::NotReplicating, message)
+                };
+                return problem.evidence([EvidenceLine::log(None, line)]);
+            }
             let logs = NextStep::run(
                 "The leader logs why it cannot send entries",
                 self.logs(&leader),

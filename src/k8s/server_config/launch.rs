@@ -154,6 +154,17 @@ impl Launch<'_> {
             found.config.invalid_setting =
                 Some("log_level is not one of trace, debug, info, warn and error");
         }
+        let words = command_words(self.container, &env);
+        let mut flags = words
+            .iter()
+            .filter(|it| it.starts_with('-'))
+            .map(|it| it.trim_start_matches('-'));
+        if flags.any(|it| matches!(it, "recovery" | "recovery=true")) {
+            found.config.is_in_recovery_mode = true;
+            found.config.invalid_setting = Some(
+                "the flag -recovery selects recovery mode, in which a server serves no requests",
+            );
+        }
         let config = &mut found.config;
         env.override_files(config);
         let seal = config.seal.as_deref().unwrap_or_default();
@@ -331,15 +342,23 @@ fn may_override_log_level(server: &Container) -> bool {
         || texts.any(|it| it.contains("-log-level") || it.contains("_LOG_LEVEL"))
 }
 
-/// Returns the value of each `-config` flag, or the chart's default file if there is none. The
-/// chart passes the flags inside a shell script.
-pub(super) fn config_paths(container: &Container, env: &Environment) -> Vec<String> {
+/// The words of a container's command and arguments, including those of a shell script among them.
+fn command_words(container: &Container, env: &Environment) -> Vec<String> {
     let words = container.command.iter().chain(&container.args);
     let script: Vec<String> = words.flatten().map(|word| env.expand(word)).collect();
     let script = script.join(" ").replace(['"', '\''], "");
-    let mut words = script
-        .split(|c: char| c.is_whitespace() || ";&|\\".contains(c))
-        .filter(|word| !word.is_empty());
+    let words = script.split(|c: char| c.is_whitespace() || ";&|\\".contains(c));
+    words
+        .filter(|it| !it.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns the value of each `-config` flag, or the chart's default file if there is none. The
+/// chart passes the flags inside a shell script.
+pub(super) fn config_paths(container: &Container, env: &Environment) -> Vec<String> {
+    let words = command_words(container, env);
+    let mut words = words.iter().map(String::as_str);
     let mut paths = Vec::new();
     while let Some(word) = words.next() {
         match word

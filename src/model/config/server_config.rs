@@ -128,7 +128,9 @@ pub struct ServerConfig {
     pub(crate) ports: BTreeSet<u16>,
     /// The ports of the listeners that require a client certificate.
     pub(crate) mutual_tls_ports: BTreeSet<u16>,
-    /// A setting with which the server exits, although its file can be parsed.
+    /// Whether the server has the flag `-recovery`.
+    pub(crate) is_in_recovery_mode: bool,
+    /// A setting with which the server exits or never serves, although its file can be parsed.
     pub(crate) invalid_setting: Option<&'static str>,
     /// Whether the last `log_level` of the files is one that the server rejects.
     pub(crate) has_unknown_log_level: bool,

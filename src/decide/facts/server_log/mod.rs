@@ -334,6 +334,9 @@ const IGNORED_FIELD: &str = "unknown or unsupported field";
 /// A server logs this if a peer has another Raft TLS key, as after the restore of another cluster's data.
 pub(crate) const OTHER_TLS_KEY: &str = "tls: unrecognized name";
 
+/// A standby logs this if it shares no entry with the leader's log.
+pub(crate) const NO_COMMON_ENTRY: &str = "failed to get log entry";
+
 /// The latest distinct errors, oldest first. The last lines are included if the process is silent
 /// or has exited, because it prints a fatal error without a level.
 pub(crate) fn latest_errors(log: &[String], with_last_lines: bool) -> Vec<&str> {
