@@ -23,7 +23,7 @@ Document = dict[str, Any]
 VERSION, NEWER = "2.6.2", "2.7.2"
 TEXT = "written before the incident"
 _ANY_CODE = tuple(range(11))
-_COMMAND_SECONDS = 180
+_COMMAND_SECONDS = 300
 
 
 def read_status(case: Case) -> Document:

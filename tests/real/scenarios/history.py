@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 import json
+from functools import partial
 from typing import Any
 
+from fixture.operated import build_operated
+from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, built, check, entry, image_of
 from .chart_case import FROM, TO, Entry
+from .drill_case import TEXT, Incident, diagnosed, healthy
 from .events import on
 from .everyday import check_applied, new_pipeline
-from .trial_case import NEW, REFUSED
+from .operator_paths import operated_cluster
+from .repair_case import Case
+from .trial_case import IRREVERSIBLE, NEW, OLD, REFUSED
 
 _CANARY = "canary-7f3a91"
+_PAUSED = 7
 _LEASE = "baoctl-prod.history"
 _WAIVER = ("--ignore-check", "kube.clock-skew")
 
 
-def _events(ctx: Context) -> list[dict[str, Any]]:
-    listed = ctx.stack.kubectl("get", "events", "-n", NAMESPACE, "--field-selector", "source=baoctl", "-o", "json")
+def _events(ctx: Context, namespace: str = NAMESPACE) -> list[dict[str, Any]]:
+    listed = ctx.stack.kubectl("get", "events", "-n", namespace, "--field-selector", "source=baoctl", "-o", "json")
     return list(json.loads(listed.stdout)["items"])
 
 
@@ -70,4 +77,77 @@ def of_chart(ctx: Context) -> Entry:
     return entry(FROM, TO, [resumed])
 
 
-SCENARIOS = [Scenario("history-chart", Stage.CHART, "Events and the history tell each run", of_chart)]
+def of_operator(ctx: Context) -> Entry:
+    """A new cluster is paused, and its upgrade is refused, killed, halted, paused and finished."""
+    cluster = operated_cluster(ctx, OLD, NEW)
+    where = (cluster.name, "-n", cluster.namespace)
+    consent = ("--as-operator", "--yes")
+
+    def start(command: str, *flags: object, **options: Any) -> Baoctl:
+        return Baoctl(ctx, *command.split(), *where, *flags, **options)
+
+    def status() -> dict[str, Any]:
+        return dict(start("status", output="json").finish().result)
+
+    start("pause").finish()
+    check("baoctl resume" in start("status", output="human").finish().stdout, "status does not end the pause")
+    start("upgrade rolling", "--to", NEW, *consent).finish(REFUSED)
+
+    killed = start("upgrade rolling", "--to", NEW, *IRREVERSIBLE, *consent, kill_at=on("podDone"))
+    first = killed.killed().pod
+    completed = cluster.resource()["status"]["upgrade"]["completedPods"]
+    check([f"{cluster.name}-{it}" for it in completed] == [first], f"{first} is done, but the status has {completed}")
+    seen = status()
+    check(first in seen["rollback"]["endsIfElected"] and "leaseRenewedAgoS" in seen, str(seen))
+
+    start("resume", *consent, "--verify", f"echo {_CANARY}; false").finish(5)
+    paused = start("resume", *consent, "--verify", "true")
+    paused.until(on("leaseAcquired"))
+    start("pause", "--wait").finish()
+    paused.finish(_PAUSED)
+    (upgrading,) = (it for it in cluster.resource()["status"]["conditions"] if it["type"] == "Upgrading")
+    check(upgrading["reason"] == "Paused", f"the paused run reads {upgrading}")
+    last = start("resume", *consent, "--verify", "true").finish()
+
+    elsewhere = {"XDG_STATE_HOME": str(ctx.workdir / "another-machine")}
+    refusal, upgrade = start("report", output="json", environment=elsewhere).finish().result["runs"]
+    results = [it.get("end", {}).get("result") for it in (*refusal["attempts"], *upgrade["attempts"])]
+    check(results == ["refused", None, "halted", "paused", "finished"], str(results))
+    check("--accept-one-way" in str(upgrade["attempts"][0]["waivers"]), str(upgrade))
+    described = ctx.stack.kubectl("describe", "openbaocluster", *where).stdout
+    for reason in ("RunRefused", "RunStarted", "RunHalted", "RunPaused", "PointOfNoReturn", "RunFinished"):
+        check(reason in described, f"kubectl describe lacks {reason}: {described[-3000:]}")
+    check(_CANARY not in str((upgrade, _events(ctx, cluster.namespace))), "the canary is in an Event or in the history")
+    return entry(OLD, NEW, [last])
+
+
+def old_standby(ctx: Context) -> Entry:
+    """The operator stops after a new server has led, and the last old server can no longer lead."""
+    cluster, _ = built(ctx, OLD, NEW, leader=0, make=build_operated, namespace=ctx.name)
+    case = Case(ctx, cluster)
+    case.store(TEXT)
+    case.token = ""
+    cluster.declare(NEW)
+    strategy = partial(cluster.object, "statefulsets", cluster.name)
+    until(lambda: cluster.versions().get("prod-2") == NEW, 180, "the first server is replaced", every=0.2)
+    until(lambda: strategy()["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 1, 180, "it goes on", every=0.1)
+    cluster.operator.stop()
+    try:
+        until(lambda: cluster.versions().get("prod-1") == NEW, 180, "the second server is replaced", every=0.5)
+        cluster.wait()
+        until(lambda: cluster.leader() != "prod-0" or cluster.step_down(), 90, "a new server leads")
+        ctx.stack.kubectl("exec", "-n", cluster.namespace, "prod-0", "--", "kill", "1")
+        status = diagnosed(case, "cannot-lead")
+        check(status["rollback"] == {"state": "impossible"}, str(status["rollback"]))
+        check("no operator runs" in str(status["assessment"]["notes"]), str(status["assessment"]))
+        Incident(case, limit=1).resolve(status).check_used("--take-over")
+    finally:
+        cluster.operator.start()
+    return healthy(case, NEW)
+
+
+SCENARIOS = [
+    Scenario("history-chart", Stage.CHART, "Events and the history tell each run", of_chart),
+    Scenario("history-operator", Stage.OPERATOR, "the same, with true checkpoints", of_operator, needs_operator=True),
+    Scenario("operator-old-standby", Stage.OPERATOR, "the first command ends it", old_standby, needs_operator=True),
+]

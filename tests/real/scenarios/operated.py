@@ -33,6 +33,7 @@ def rolling_stuck(ctx: Context) -> Entry:
     with _under_load(ctx) as (cluster, beside):
         _get_stuck(ctx, cluster)
         rollback = _baoctl(ctx, cluster, "upgrade rollback", "--take-over", *_UPGRADE_FLAGS)
+        check(rollback.result["isRollback"] and len(rollback.result["replaced"]) == 1, str(rollback.result))
         _check_settled(ctx, cluster, FROM)
         _get_stuck(ctx, cluster)
         corrected = _baoctl(ctx, cluster, "upgrade rolling", "--to", TO, "--take-over", *_UPGRADE_FLAGS)

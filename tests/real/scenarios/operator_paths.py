@@ -134,6 +134,10 @@ def blue_green_status(ctx: Context) -> Entry:
         check(_Reported.of(cluster.resource()).shows_upgrade, "the status does not show the paused run")
         last = _start(ctx, cluster, "resume", *_UNATTENDED).finish()
         cluster.until_gone(cluster.shape.pods())
+    (step,) = last.result["nextSteps"]
+    ctx.stack.kubectl(*step["command"]["args"])
+    claims = ctx.stack.kubectl("get", "pvc", "-n", cluster.namespace, "-o", "name").stdout.split()
+    check([it.partition("/data-")[2] for it in claims] == cluster.shape.of(TO).pods(), f"the claims are {claims}")
     return entry(FROM, TO, [killed, paused, last], replicas=2)
 
 

@@ -30,6 +30,8 @@ SCENARIOS = {
     "operator-bluegreen-promoted",
     "operator-declared",
     "operator-restore",
+    "operator-old-standby",
+    "history-operator",
     "operator-doubts-audit",
     "operator-doubts-rolling",
     "operator-doubts-bluegreen",
