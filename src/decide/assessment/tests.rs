@@ -4,6 +4,7 @@
 mod clients;
 mod cure;
 mod maintenance;
+mod raft;
 mod uncertain;
 
 use std::time::Duration;
