@@ -225,7 +225,9 @@ fn keeps_older_pods(observed: &Observation) -> bool {
         .cluster
         .known()
         .is_some_and(|it| it.spec.blue_green);
-    is_blue_green && (observed.voters.known()).is_some_and(|it| it.outdated().next().is_some())
+    is_blue_green
+        && (observed.voters.known())
+            .is_some_and(|it| !it.is_observed() || it.outdated().next().is_some())
 }
 
 fn require(findings: &[Finding]) -> Result<(), Error> {
