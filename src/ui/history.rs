@@ -53,7 +53,11 @@ pub(super) fn summary(run: &PastRun) -> (Tone, String) {
         || format!("no result since {}", moment(last.started_at)),
         |end| format!("{end} at {}", moment(end.at)),
     );
-    (tone, format!("{run} by {}: {result}", last.user))
+    let users = match &run.attempts[0].user {
+        first if *first == last.user || run.id.is_none() => last.user.clone(),
+        first => format!("{first}, resumed by {}", last.user),
+    };
+    (tone, format!("{run} by {users}: {result}"))
 }
 
 fn details(run: &PastRun) -> Vec<(&'static str, String)> {

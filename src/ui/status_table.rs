@@ -132,6 +132,9 @@ fn facts(
     let mut fact = |name, tone, value: Option<String>| {
         facts.extend(value.map(|value| (name, tone, value)));
     };
+    let resumed = resumed_by(status)
+        .map(|it| format!(" (resumed by {it})"))
+        .unwrap_or_default();
     let running = status.current_version.as_deref().unwrap_or("unknown");
     fact(
         "version",
@@ -180,11 +183,15 @@ fn facts(
             .lease_holder
             .as_ref()
             .map(|holder| match status.lease_renewed_ago_s {
-                Some(ago) => format!("{holder}, which renewed its Lease {ago} s ago"),
-                None => holder.clone(),
+                Some(ago) => format!("{holder}{resumed}, which renewed its Lease {ago} s ago"),
+                None => format!("{holder}{resumed}"),
             }),
     );
-    fact("run by", Tone::Bad, status.silent_driver.as_ref().map(gone));
+    fact(
+        "run by",
+        Tone::Bad,
+        status.silent_driver.as_ref().map(|it| gone(it, &resumed)),
+    );
     fact(
         "operator",
         Tone::Notice,
@@ -247,6 +254,16 @@ fn facts(
         fact("unknown", Tone::Notice, Some(why.clone()));
     }
     facts
+}
+
+/// The Lease names the user who started the run, also while another one continues it.
+fn resumed_by(status: &UpgradeStatus) -> Option<&str> {
+    let run = status.run.as_ref()?;
+    let past = status
+        .last_run
+        .as_ref()
+        .filter(|it| it.id.as_ref() == Some(&run.id))?;
+    Some(past.attempts.last()?.user.as_str()).filter(|it| *it != run.user)
 }
 
 fn rollback(way_back: &WayBack) -> String {
@@ -372,9 +389,9 @@ fn raft(health: &ClusterHealth) -> (Tone, String) {
 }
 
 /// Describes a Lease holder that stopped renewing, and when it was last active.
-fn gone(driver: &SilentDriver) -> String {
+fn gone(driver: &SilentDriver, resumed: &str) -> String {
     format!(
-        "no active process; {} was last active {} s ago, at {}",
+        "no active process; {}{resumed} was last active {} s ago, at {}",
         driver.holder,
         driver.ago_s,
         moment(driver.renewed_at)

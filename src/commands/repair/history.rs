@@ -13,6 +13,7 @@ use crate::{
             consent::Consent,
             past_run::{Attempt, AttemptEnd, PastRun, RunResult},
         },
+        text::sanitize::sanitized,
     },
     ports::Clock,
     ui::document::UpgradeResult,
@@ -24,8 +25,10 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let request = self.request;
         let consent = if self.arguments.yes {
             Consent::Given
-        } else {
+        } else if request.options.is_prompted {
             Consent::AtPrompt
+        } else {
+            Consent::Missing
         };
         let now = self.session.kubernetes.clock.wall();
         let mut attempts = vec![Attempt::new(&request.user, now, consent, self.waivers())];
@@ -36,11 +39,14 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             );
         }
         let is_cancelled = request.goal == Goal::Cancel;
-        let operation = if is_cancelled {
-            "repair"
-        } else {
-            request.goal.noun()
+        let noun = request.goal.noun();
+        let operation = match &request.goal {
+            Goal::Cancel => "repair".to_owned(),
+            Goal::Member { pod } => format!("{noun} of {pod}"),
+            Goal::Quorum { survivor, .. } => format!("{noun} with the data of {survivor}"),
+            _ => noun.to_owned(),
         };
+        let operation = &sanitized(&operation, PastRun::LONGEST_TEXT);
         PastRun {
             is_rolled_back: is_cancelled,
             restores: request.snapshot.as_ref().map(|it| (&it.record).into()),

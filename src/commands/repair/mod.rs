@@ -281,7 +281,10 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
         trace: trace.clone(),
     };
     let work = Box::pin(async {
-        trace.expect(invocation.describe(None, false));
+        // Without a goal, the command only lists the servers.
+        if goal.is_some() {
+            trace.expect(invocation.describe(None, false));
+        }
         let ending = invocation.execute(goal.is_some()).await;
         let code = ending
             .as_ref()

@@ -280,7 +280,22 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 
     fn attempt(&self, first: &FirstObservation) -> Attempt {
         let now = self.session.kubernetes.clock.wall();
-        Attempt::new(&first.user, now, self.policy.consent, Vec::new())
+        // These flags hold for one command, so the run's record does not have them.
+        let change = &self.request.change;
+        let pause = first.cluster.pause_requested.as_ref();
+        let flags = [
+            (change.verify.no_verify, "--no-verify"),
+            (
+                change.run.end_pause && pause.is_some_and(|it| it.by != first.user),
+                "--end-pause",
+            ),
+            (self.request.driver_change.takes_over(), "--take-over"),
+        ];
+        let given = flags
+            .into_iter()
+            .filter(|it| it.0)
+            .map(|it| it.1.to_owned());
+        Attempt::new(&first.user, now, self.policy.consent, given.collect())
     }
 
     /// The main loop.

@@ -189,7 +189,7 @@ impl PastRun {
         let first = stored
             .filter(|it| it.id == run.id)
             .map(|it| Attempt::earlier(&it.user, it.started_at, flags(it)));
-        attempt.waivers = flags(run);
+        attempt.waivers.splice(0..0, flags(run));
         if let Some(first) = &first {
             attempt.waivers.retain(|it| !first.waivers.contains(it));
         }

@@ -87,6 +87,9 @@ def pending_patch(ctx: Context) -> Entry:
     cluster.helm_upgrade(image_of(VERSION))
     case.corrupt((cluster.leader_ordinal() + 1) % 3)
     Incident(case, limit=1).resolve(diagnosed(case, "corrupt-data")).check_used("member")
+    case.run("repair quorum", expect=REFUSED)
+    (repair,) = case.start("report", *case.on).finish().result["runs"]
+    check(repair["operation"].startswith("member repair of prod-"), str(repair))
 
     policy = Baoctl(ctx, "rbac", "--openbao-policy", output="human").finish().stdout
     cluster.admin("PUT", "sys/policies/acl/upgrade", {"policy": policy})

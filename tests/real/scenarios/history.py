@@ -107,13 +107,14 @@ def of_operator(ctx: Context) -> Entry:
     paused.finish(_PAUSED)
     (upgrading,) = (it for it in cluster.resource()["status"]["conditions"] if it["type"] == "Upgrading")
     check(upgrading["reason"] == "Paused", f"the paused run reads {upgrading}")
-    last = start("resume", *consent, "--verify", "true").finish()
+    last = start("resume", *consent, "--no-verify").finish()
 
     elsewhere = {"XDG_STATE_HOME": str(ctx.workdir / "another-machine")}
     refusal, upgrade = start("report", output="json", environment=elsewhere).finish().result["runs"]
     results = [it.get("end", {}).get("result") for it in (*refusal["attempts"], *upgrade["attempts"])]
     check(results == ["refused", None, "halted", "paused", "finished"], str(results))
     check("--accept-one-way" in str(upgrade["attempts"][0]["waivers"]), str(upgrade))
+    check(upgrade["attempts"][-1]["waivers"] == ["--no-verify"], str(upgrade))
     described = ctx.stack.kubectl("describe", "openbaocluster", *where).stdout
     for reason in ("RunRefused", "RunStarted", "RunHalted", "RunPaused", "PointOfNoReturn", "RunFinished"):
         check(reason in described, f"kubectl describe lacks {reason}: {described[-3000:]}")
