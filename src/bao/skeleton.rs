@@ -102,6 +102,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
 
 impl<T: RepairTransport, J: Jwt, C: Clock> TrialServer for BaoClient<T, J, C> {
     async fn view(&self, pod: &Pod) -> NodeView {
+        // A probe gives a new connection less time than a busy node or a slow link needs.
+        self.connect(pod).await;
         self.probe(pod).await
     }
 
