@@ -211,6 +211,16 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
                 run.resume_command(&cluster.reference),
             )];
         }
+        if is_set_back && run.from != run.target.version && run.abandoned.is_none() {
+            let description = format!(
+                "To return every pod to {}, as the template has it",
+                run.from
+            );
+            return vec![NextStep {
+                description,
+                ..resume
+            }];
+        }
         return vec![resume];
     }
     let colours = run.blue_green.as_ref();

@@ -3,6 +3,7 @@
 use std::io::{self, Write};
 
 use crate::model::{
+    advice::{command::Command, next_step::NextStep},
     assessment::{Assessment, Problem, ProblemId},
     blue_green::blue_green_run::Until,
     cluster_health::ClusterHealth,
@@ -61,9 +62,14 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
         writeln!(out)?;
         pod_table::write(out, look, &status.pods, &assessment.servers)?;
     }
+    // A command that only shows more would precede the one that ends an unfinished run or repair.
+    let has_way_on =
+        !status.next.is_empty() && (status.run.is_some() || status.run_unreadable.is_some());
+    let is_shown =
+        |it: &NextStep| !(has_way_on && it.command.as_ref().is_some_and(Command::only_reads));
     for problem in problems
         .iter()
-        .filter(|it| !it.evidence.is_empty() || !it.next_steps.is_empty())
+        .filter(|it| !it.evidence.is_empty() || it.next_steps.iter().any(is_shown))
     {
         let pods: Vec<&str> = problem.pods.iter().map(PodName::as_str).collect();
         let title = format!("{} {}", problem.id.name(), pods.join(", "));
@@ -75,7 +81,9 @@ pub fn write(out: &mut dyn Write, look: Look, status: &UpgradeStatus) -> io::Res
         for line in &problem.evidence {
             writeln!(out, "{}", look.line("  ", Tone::Faint, &line.to_string()))?;
         }
-        Steps::of(&problem.next_steps, []).write(out, look, "  ", "    ")?;
+        let mut steps = problem.next_steps.clone();
+        steps.retain(is_shown);
+        Steps::of(&steps, []).write(out, look, "  ", "    ")?;
     }
     if let Some(LastResult {
         reason: Some(reason),

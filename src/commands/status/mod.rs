@@ -42,7 +42,7 @@ use crate::{
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
-        assessment::{Assessment, ProblemId},
+        assessment::{Assessment, ProblemId, Severity},
         cluster::{Cluster, Condition},
         config::pending_change::{Doubt, Pending},
         evidence::Evidence,
@@ -179,10 +179,7 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
         if let Some(step) = assessment.before_restart.clone() {
             status.advise([vec![step], status.next_steps.clone()].concat());
         } else if is_only_paused(&status, &assessment) {
-            let user = kubernetes.user().await.unwrap_or_default();
-            let resume = Command::baoctl("resume", &session.cluster.reference);
-            let resume = resume.args(required_flags(&session.cluster, None, &user));
-            status.advise(vec![NextStep::run("To end the pause", resume)]);
+            status.advise(vec![end_of_pause(session).await]);
         } else if status.exit_code == ExitCode::Ok
             && !has_problem
             && assessment.last_result.is_none()
@@ -194,12 +191,37 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
     status
 }
 
+/// `resume` ends only a pause of baoctl.
+async fn end_of_pause<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> NextStep {
+    let cluster = &session.cluster;
+    if cluster.pause_requested.is_none() {
+        let unpause = Command::kubectl(&cluster.reference.namespace, "patch openbaocluster")
+            .arg(&cluster.reference.name)
+            .merge_patch(&serde_json::json!({ "spec": { "paused": false } }));
+        return NextStep::run(
+            "To unpause the operator, which then applies the spec without baoctl's checks",
+            unpause,
+        );
+    }
+    let user = session.kubernetes.user().await.unwrap_or_default();
+    let resume = Command::baoctl("resume", &cluster.reference);
+    NextStep::run(
+        "To end the pause",
+        resume.args(required_flags(cluster, None, &user)),
+    )
+}
+
 /// Whether the cluster has a pause that none of the printed commands ends.
 fn is_only_paused(status: &UpgradeStatus, assessment: &Assessment) -> bool {
-    status.pause_requested.is_some()
+    (status.pause_requested.is_some() || status.paused == Some(true))
         && status.lease_holder.is_none()
+        && status.run_unreadable.is_none()
         && status.next_steps.is_empty()
         && status.problems.is_empty()
+        && assessment
+            .problems
+            .iter()
+            .all(|it| it.severity == Severity::Warning)
         && assessment.problem(ProblemId::RolloutHeld).is_none()
 }
 
@@ -432,8 +454,8 @@ fn unchecked(observed: &Observation, evidence: &Evidence) -> Option<String> {
 }
 
 /// If no responding voter runs the recorded `current_version`, report the oldest version that a
-/// voter does run. Skip this during an upgrade, because `current_version` is then the version
-/// that the upgrade started from. Also reports a template that would downgrade the servers.
+/// voter does run. Keep the version that an unfinished upgrade started from.
+/// Also reports a template that would downgrade the servers.
 fn correct_version(status: &mut UpgradeStatus, observed: &Observation, evidence: &Evidence) {
     let is_idle = status.run.is_none()
         && !observed
@@ -448,7 +470,10 @@ fn correct_version(status: &mut UpgradeStatus, observed: &Observation, evidence:
     let named = status.current_version.as_deref().unwrap_or_default();
     let mut reported = image_version::of_responding_voters(observed);
     if let Some(running) = reported.clone().min()
-        && status.run.is_none()
+        && status
+            .run
+            .as_ref()
+            .is_none_or(|it| !versions::is(named, &it.from))
         && status.operator_upgrade.is_none()
         && !reported.any(|version| versions::is(named, version))
     {

@@ -22,10 +22,8 @@ pub(super) async fn why_stopped<C: Clock>(
     }
     let seen = cluster.status.condition("Available")?.observed_generation?;
     (seen < cluster.generation).then(|| {
-        format!(
-            "the operator may not be running: it has processed generation {seen} of the spec, but \
-             not {}",
-            cluster.generation
-        )
+        "the operator has not processed the latest change to the spec. If that lasts, check that \
+         it runs"
+            .to_owned()
     })
 }

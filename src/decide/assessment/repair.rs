@@ -217,7 +217,7 @@ fn replacement(
         None => Some(NextStep::note(format!(
             "Do not delete its volume: it may hold data that no other server has. baoctl prints \
              the repair once {}the other voters are healthy and have a leader, and no blue/green \
-             upgrade is unfinished",
+             upgrade or repair is unfinished",
             if cannot_compare {
                 ""
             } else {

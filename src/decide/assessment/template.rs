@@ -85,7 +85,7 @@ pub(super) fn downgrade(observed: &Observation, evidence: &Evidence) -> Option<P
 
 /// A template with which any restart can make an irreversible upgrade that no run has prepared.
 pub(super) fn irreversible(observed: &Observation) -> Option<Problem> {
-    observed
+    let cluster = observed
         .user_managed()
         .filter(|it| it.run == Fact::Known(None))?;
     let set = observed
@@ -99,7 +99,10 @@ pub(super) fn irreversible(observed: &Observation) -> Option<Problem> {
             "the pod template has {next}, so any pod that restarts can upgrade the cluster from \
              {running} irreversibly, without a snapshot"
         );
-        let step = NextStep::note("Either revert the change, or accept it and run the upgrade now");
+        let step = NextStep::run(
+            "Either revert the change, or accept it and run the upgrade now",
+            Command::guided_upgrade(&cluster.reference),
+        );
         Problem::new(ProblemId::PendingIrreversible, message).steps([step])
     })
 }

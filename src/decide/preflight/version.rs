@@ -1,6 +1,9 @@
 //! Checks of the current and target versions.
 
-use super::{Preflight, config::evaluate_pending, is_before_point_of_no_return, seal, with_image};
+use super::{
+    Preflight, UpgradeLine, config::evaluate_pending, is_before_point_of_no_return, seal,
+    with_image,
+};
 use crate::{
     decide::{
         diagnosis::{another_target, restore_path},
@@ -143,11 +146,16 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
     {
         let mut finding = Finding::fail(ID, format!("{to} is older than {from}"));
         if from.line() == to.line() && !preflight.intent.versions.is_irreversible(to, from) {
-            finding = finding.remedy(format!(
+            let cluster = &preflight.intent.cluster;
+            let downgrade = UpgradeLine::of(run, cluster)
+                .command()
+                .flag("--ignore-check", ID)
+                .flag("--snapshot", format!("{}-{from}.snap", cluster.name));
+            finding = finding.run(
                 "OpenBao does not support downgrades, but baoctl knows of no change to the data \
-                 between these versions. To go back and keep all writes, pass --ignore-check \
-                 {ID}, and take a snapshot with --snapshot"
-            ));
+                 between these versions. To go back and keep all writes",
+                downgrade,
+            );
         }
         return finding.steps(by_snapshot(preflight, to));
     }

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import shlex
 from functools import partial
 from typing import Any
 
@@ -16,7 +17,7 @@ from .drill_case import TEXT, Incident, diagnosed, healthy
 from .events import on
 from .everyday import check_applied, new_pipeline
 from .operator_paths import operated_cluster
-from .repair_case import Case
+from .repair_case import Case, advice
 from .trial_case import IRREVERSIBLE, NEW, OLD, REFUSED
 
 _CANARY = "canary-7f3a91"
@@ -122,6 +123,23 @@ def of_operator(ctx: Context) -> Entry:
     return entry(OLD, NEW, [last])
 
 
+def downgrade(ctx: Context) -> Entry:
+    """The printed commands end a pause by kubectl, and return to an earlier patch release."""
+    cluster = operated_cluster(ctx, TO, FROM)
+    where = (cluster.name, "-n", cluster.namespace)
+    cluster.patch("openbaoclusters", cluster.name, {"spec": {"paused": True}}, "kubectl-patch")
+    status = Baoctl(ctx, "status", *where, output="human").finish().stdout
+    (unpause,) = (line for line in status.splitlines() if line.strip().startswith("kubectl"))
+    ctx.stack.kubectl(*shlex.split(unpause)[1:])
+    check(not cluster.resource()["spec"]["paused"], "the operator is still paused")
+
+    refused = Baoctl(ctx, "upgrade", "rolling", *where, "--to", FROM, "--as-operator", "--yes").finish(REFUSED)
+    first = next(it["command"] for it in advice(refused.result) if "command" in it)
+    run = Baoctl(ctx, *first["args"], "--yes").finish()
+    check(set(cluster.versions().values()) == {FROM}, f"the servers run {cluster.versions()}")
+    return entry(TO, FROM, [run])
+
+
 def old_standby(ctx: Context) -> Entry:
     """The operator stops after a new server has led, and the last old server can no longer lead."""
     cluster, _ = built(ctx, OLD, NEW, leader=0, make=build_operated, namespace=ctx.name)
@@ -150,5 +168,6 @@ def old_standby(ctx: Context) -> Entry:
 SCENARIOS = [
     Scenario("history-chart", Stage.CHART, "Events and the history tell each run", of_chart),
     Scenario("history-operator", Stage.OPERATOR, "the same, with true checkpoints", of_operator, needs_operator=True),
+    Scenario("operator-downgrade", Stage.OPERATOR, "the printed patch downgrade", downgrade, needs_operator=True),
     Scenario("operator-old-standby", Stage.OPERATOR, "the first command ends it", old_standby, needs_operator=True),
 ]

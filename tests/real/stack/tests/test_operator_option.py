@@ -32,6 +32,7 @@ SCENARIOS = {
     "operator-restore",
     "operator-old-standby",
     "history-operator",
+    "operator-downgrade",
     "operator-doubts-audit",
     "operator-doubts-rolling",
     "operator-doubts-bluegreen",
