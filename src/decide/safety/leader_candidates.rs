@@ -98,6 +98,35 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
         .collect()
 }
 
+/// The outdated standby that an earlier template of this run has left unable to lead. It is replaced first, so
+/// that a template with the same fault disables no second server.
+///
+/// # Errors
+/// The blockers, until each server that such a template has started was asked.
+pub(crate) fn left_unable<'a>(
+    world: &World<'_>,
+    workload: &Workload,
+    standbys: &[&'a Pod],
+) -> Result<Option<&'a Pod>, Vec<Blocker>> {
+    let World { run, history, .. } = world;
+    let is_upgraded = |pod: &&&Pod| {
+        run.from != run.target.version && version(world, pod) == Some(&run.target.version)
+    };
+    let upgraded = || standbys.iter().filter(is_upgraded);
+    if let Some(pod) = upgraded().find(|it| history.could_not_lead.contains(&it.pod.uid)) {
+        return Ok(Some(pod));
+    }
+    let open = upgraded().filter(|it| !history.could_lead.contains(&it.pod.uid));
+    let mut blockers: Vec<Blocker> = open.filter_map(|it| unproven(world, it)).collect();
+    // A server that gives no answer is replaced in its turn.
+    blockers.retain(|it| matches!(it, Blocker::NotAsked { .. }));
+    if blockers.is_empty() {
+        return Ok(None);
+    }
+    blockers.extend(unproven_successors(world, workload));
+    Err(blockers)
+}
+
 /// Stores in the history which servers have shown that they can, or cannot, become active.
 pub(crate) fn remember(history: &mut History, observed: &Observation) {
     for pod in observed.candidates_for_leader() {

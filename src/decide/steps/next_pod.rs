@@ -63,12 +63,19 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         .is_some_and(|members| members.assumed);
     // Replace the leader last: its successor must already run the target (R5), and it must step
     // down before its pod is removed (S4).
-    let standbys = old
+    let mut standbys = old.to_vec();
+    standbys.retain(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod);
+    let mut next = standbys
         .iter()
-        .filter(|pod| kind == Pool::ReadReplicas || pod.pod != leader.pod);
-    let decision = match standbys
-        .min_by_key(|pod| descends || !goes_first(&pod.pod.name, world.run, world.observed))
-    {
+        .copied()
+        .min_by_key(|pod| descends || !goes_first(&pod.pod.name, world.run, world.observed));
+    if kind == Pool::Voters && !descends {
+        match leader_candidates::left_unable(world, workload, &standbys) {
+            Ok(unable) => next = unable.or(next),
+            Err(blockers) => return Decision::Wait { blockers },
+        }
+    }
+    let decision = match next {
         Some(pod) => {
             let blockers = leader_candidates::unproven_successors(world, workload);
             if kind == Pool::Voters && !blockers.is_empty() {

@@ -205,3 +205,20 @@ fn no_leader_after_a_step_down_halts_the_run_and_names_an_upgraded_pod() {
     assert_eq!(halt.reason, HaltReason::NoLeader);
     assert_eq!(halt.pod, Some(PodName::of("prod", 1)));
 }
+
+#[test]
+fn a_server_that_an_earlier_template_has_left_unable_to_lead_is_replaced_first() {
+    for (can_lead, first) in [(true, "prod-2"), (false, "prod-1")] {
+        let mut world = before_the_step_down();
+        for pod in &mut world.voters_mut().pods[1..] {
+            "earlier".clone_into(&mut pod.revision);
+        }
+        world.history.could_lead.clear();
+        world.observed.candidates.clear();
+        assert_eq!(codes(&world.behind_holds()), ["NotAsked", "NotAsked"]);
+        answers(&mut world, 2, Fact::Known(true));
+        answers(&mut world, 1, Fact::Known(can_lead));
+        crate::decide::safety::leader_candidates::remember(&mut world.history, &world.observed);
+        assert_eq!(released(&world.behind_holds()).0, first);
+    }
+}
