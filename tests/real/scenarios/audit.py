@@ -46,9 +46,20 @@ class Audit:
         """{verb: how many}, or None without an audit log."""
         return dict(Counter(entry["verb"] for entry in self.requests())) if self.available else None
 
-    def changes(self):
-        """Requests that were meant to change something and were not a dry run, in words."""
-        return [words(entry) for entry in self.requests() if is_change(entry)]
+    def changes(self, with_trace: bool = False):
+        """Requests that were meant to change something and were not a dry run, in words.
+
+        A refused command also writes an Event and the history, so those count only `with_trace`.
+        """
+        return [words(entry) for entry in self.requests() if is_change(entry) and (with_trace or not is_trace(entry))]
+
+
+def is_trace(entry: dict) -> bool:
+    """Return whether a request belongs to baoctl's Events or its history."""
+    ref = entry.get("objectRef", {})
+    if ref.get("resource") == "events":
+        return entry["verb"] != "list"
+    return ref.get("resource") == "leases" and ref.get("name", "").endswith(".history")
 
 
 def is_change(entry):

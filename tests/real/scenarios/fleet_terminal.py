@@ -54,7 +54,7 @@ def upgraded(ctx: Context) -> dict[str, Any]:
 
         audit = Audit(ctx.stack, PLAIN_ADMIN)
         upgrade(image_of(TO), 0, ["upToDate"] * 3)
-        check(not (changes := audit.changes()), f"a run with nothing to do wrote: {changes}")
+        check(not (changes := audit.changes(with_trace=True)), f"a run with nothing to do wrote: {changes}")
         check_snapshots(fleet, snapshots)
     return fleet.entry()
 

@@ -236,7 +236,7 @@ def _idle_run(release: Release) -> dict[str, int]:
 
     before, audit = lines(), Audit(release.ctx.stack, f"system:serviceaccount:{NAMESPACE}:baoctl")
     release.tick()
-    check(not audit.changes(), f"an idle run has written: {audit.changes()}")
+    check(not (changes := audit.changes(with_trace=True)), f"an idle run has written: {changes}")
     return {"api_requests": len(audit.requests()), "audit_lines": lines() - before}
 
 

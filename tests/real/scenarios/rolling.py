@@ -1,14 +1,19 @@
 """Owns the measured rolling upgrades: both pairs, the leader at each ordinal."""
 
+from collections import Counter
 from functools import partial
 
 from . import own_time
+from .audit import is_trace
 from .base import Scenario, Stage, built, check, entry, keep, upgrade, watched
 from .events import on, started
 
 PAIRS = (("2.6.1", "2.6.2"), ("2.6.2", "2.7.2"))
 # By leader and target. The other combinations only add samples to the benchmark.
 _STAGES = {(1, "2.7.2"): Stage.CI, (1, "2.6.2"): Stage.REAL}
+_TRACE_REQUESTS = 25
+# baoctl writes the last Event and the history after it has printed its result.
+_AFTER_RESULT = Counter(create=1, get=1, update=1)
 
 
 def name_of(frm, to, leader):
@@ -44,13 +49,15 @@ def rolled(ctx, cluster, frm, to, *flags, leader=None, bare=None, operator=True,
     in_order(run, cluster)
     own = run.result["requests"]["api"]
     counted = beside.audit.by_verb()
-    if counted is not None and counted != own:
+    traced = sum(map(is_trace, beside.audit.requests()))
+    check(traced <= _TRACE_REQUESTS, f"the Events and the history took {traced} requests")
+    if counted is not None and (Counter(own) - Counter(counted) or Counter(counted) - Counter(own) - _AFTER_RESULT):
         raise AssertionError(f"requests: baoctl says {own}, the API server {counted}")
     particular = judge(run, beside) if judge else None
     return entry(
         frm, to, [run], beside, replicas=shape.replicas, bare=bare,
         leader_ordinal=leader if leader is not None else int(begins.rsplit("-", 1)[1]),
-        order_reason=reason(run),
+        order_reason=reason(run), trace_requests=traced,
         **more, **(particular or {}))
 
 

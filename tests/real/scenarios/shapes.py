@@ -53,7 +53,7 @@ def dry_run(ctx):
         plan = Baoctl(ctx, "upgrade", "rolling", *ON, "--to", TO, *consent(TO), "--dry-run", output="json").finish()
         human = Baoctl(ctx, "upgrade", "rolling", *ON, "--to", TO, *consent(TO), "--dry-run", output="human").finish()
         status = Baoctl(ctx, "status", *ON, output="json").finish()
-        changes = beside.audit.changes()
+        changes = beside.audit.changes(with_trace=True)
         checks = Baoctl(ctx, "preflight", *ON, "--to", TO, *consent(TO), output="json").finish()
         changes += [it for it in beside.audit.changes() if not it.startswith("create") or "/serviceaccounts?" not in it]
         told["requests_by_verb"] = beside.audit.by_verb()

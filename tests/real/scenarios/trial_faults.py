@@ -77,7 +77,7 @@ def unwritable_audit_file(ctx: Context) -> Entry:
         audit = Audit(ctx.stack, PLAIN_ADMIN)
         plan = user.upgrade(*IRREVERSIBLE, "--dry-run")["plan"]
         check(POD in str(plan["steps"][0]), f"the plan begins with {plan['steps'][0]}")
-        check(not (changes := audit.changes()), f"a read-only command wrote: {changes}")
+        check(not (changes := audit.changes(with_trace=True)), f"a read-only command wrote: {changes}")
         expect(user.upgrade(*IRREVERSIBLE, expect=REFUSED), "fail", "permission denied")
         expect(user.upgrade(*IRREVERSIBLE, "--no-trial", expect=REFUSED), "fail", "was not tried", "config.audit")
 
