@@ -673,7 +673,7 @@
     || only_needs_consent
   wrong: |
     || only_needs_consent
-    || id == check_id::WORKLOAD_REPLACEMENT && bugs::has(Bug::CuresWithoutReplacement)
+    || id == crate::model::check::CheckId::WorkloadReplacement && bugs::has(Bug::CuresWithoutReplacement)
 
 - file: src/decide/preflight/doubt.rs
   rule: |

@@ -22,7 +22,7 @@ use crate::{
 pub(in crate::decide) fn mutate(decision: &Decision, world: &World<'_>) -> Option<Decision> {
     let run = world.run.blue_green.as_ref()?;
     let cluster = world.observed.cluster.known()?;
-    let sides = Sides::of(world, cluster, run, &[]).ok()?;
+    let sides = Sides::of(world, cluster, run).ok()?;
     emptied(world, &sides)
         .or_else(|| promoted_early(decision, world, &sides))
         .or_else(|| demoted_early(decision, world, &sides))
