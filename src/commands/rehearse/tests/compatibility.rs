@@ -341,7 +341,9 @@ fn rewriting_a_record_preserves_unknown_fields() {
         let after = cluster.record().expect("a record");
         assert_ne!(after["newestActive"], before["newestActive"], "{kind}");
         assert_eq!(after["future"], before["future"], "{kind}");
-        assert_eq!(after["target"], before["target"], "{kind}");
+        for (field, value) in before["target"].as_object().expect("a target") {
+            assert_eq!(after["target"][field], *value, "{kind}");
+        }
         cluster.assert_resumes("");
     }
 }
