@@ -306,11 +306,9 @@ pub(super) async fn execute<T: RepairTransport, C: Clock + Clone + 'static>(
     result.cluster = Some(session.cluster.reference.clone());
     // Report the restored snapshot only on success. A failure report would present this field as a
     // snapshot that baoctl had saved.
-    result.snapshot = if result.error.is_none() {
-        request.snapshot.map(|it| it.record)
-    } else {
-        None
-    };
+    if result.error.is_none() {
+        result.snapshot = request.snapshot.map(|it| it.record);
+    }
     result.seconds = kubernetes.clock.monotonic().as_secs();
     result.repair = Some(report);
     let document = flags.document(Document::UpgradeResult(Box::new(result)));
