@@ -60,11 +60,11 @@ def recovery_mode(ctx: Context) -> Entry:
 
     cluster.delete_pod(ordinal)
     path = "sys/generate-recovery-token"
-    started = until(lambda: cluster.node(ordinal).ask("PUT", f"{path}/attempt", {}).body["nonce"], 60, "it starts")
+    nonce = until(lambda: cluster.node(ordinal).ask("PUT", f"{path}/attempt", {}).body["nonce"], 60, "a nonce")
     status = diagnosed(case, "unavailable", "template-cannot-start")
     check("runs in recovery mode" in json.dumps(problems(status)), str(problems(status)))
     for key in cluster.keys:
-        cluster.node(ordinal).ask("PUT", f"{path}/update", {"key": key, "nonce": started}, timeout=60)
+        cluster.node(ordinal).ask("PUT", f"{path}/update", {"key": key, "nonce": nonce}, timeout=60)
     case.write(TEXT)
 
     cluster.helm_upgrade(server=None)

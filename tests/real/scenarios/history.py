@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import shlex
-from functools import partial
 from typing import Any
 
 from fixture.operated import build_operated
@@ -146,10 +145,14 @@ def old_standby(ctx: Context) -> Entry:
     case = Case(ctx, cluster)
     case.store(TEXT)
     case.token = ""
+
+    def partition() -> int:
+        strategy = cluster.object("statefulsets", cluster.name)["spec"]["updateStrategy"]
+        return int(strategy["rollingUpdate"]["partition"])
+
     cluster.declare(NEW)
-    strategy = partial(cluster.object, "statefulsets", cluster.name)
     until(lambda: cluster.versions().get("prod-2") == NEW, 180, "the first server is replaced", every=0.2)
-    until(lambda: strategy()["spec"]["updateStrategy"]["rollingUpdate"]["partition"] == 1, 180, "it goes on", every=0.1)
+    until(lambda: partition() == 1, 180, "the operator releases the second server", every=0.1)
     cluster.operator.stop()
     try:
         until(lambda: cluster.versions().get("prod-1") == NEW, 180, "the second server is replaced", every=0.5)
