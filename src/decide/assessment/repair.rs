@@ -2,7 +2,7 @@
 
 use super::{Context, pending_change};
 use crate::{
-    decide::facts::{absent_servers, members, out_of_service},
+    decide::facts::{absent_servers, leadership, members, out_of_service},
     model::{
         advice::next_step::NextStep,
         assessment::{Assessment, ProblemId, Role, Server},
@@ -229,7 +229,7 @@ fn replacement(
 
 /// Whether the data of `pod` may be replaced with the leader's. Any one of these is enough: the
 /// leader lists the pod as a member, the pod is empty or blocked, it belongs to another cluster, or its
-/// applied index is not ahead of the leader's. A member that stays ahead of the leader is the exception.
+/// applied index is not ahead of the leader's in a history that they share. A member that stays ahead of the leader is the exception.
 pub(crate) fn has_data_of(
     leader: &PodName,
     pod: &PodName,
@@ -246,7 +246,9 @@ pub(crate) fn has_data_of(
             condition,
             Some(ProblemId::Blocked | ProblemId::Empty | ProblemId::SeveralClusters)
         )
-        || index(pod).is_some() && index(pod) <= index(leader)
+        || index(pod).is_some()
+            && index(pod) <= index(leader)
+            && !leadership::may_have_split_from(pod, observed)
 }
 
 pub(super) fn healthy_voters_besides<'a>(

@@ -543,7 +543,21 @@ impl<'a> Context<'a> {
         let is_removed =
             members::is_removed(name, self.observed) && !members::are_changing(self.observed);
         is_removed.then(|| {
-            let message = format!("{name} was removed from Raft, and no longer receives writes");
+            let has_split = leadership::may_have_split_from(name, self.observed);
+            let message = if has_split {
+                format!(
+                    "{name} is not in the leader's Raft configuration, and has not followed that \
+                     leader, so it may have newer data"
+                )
+            } else {
+                format!("{name} was removed from Raft, and no longer receives writes")
+            };
+            let advice = if has_split {
+                "Run baoctl status again in a minute. After recovery mode, a server leads alone \
+                 until the others elect a leader"
+            } else {
+                RAISE_THRESHOLD
+            };
             // Only preflight knows the wanted size, and so whether the remaining voters keep a quorum.
             let scaling = self.observed.user_managed().map(|_| {
                 NextStep::note(
@@ -553,7 +567,7 @@ impl<'a> Context<'a> {
             });
             Problem::new(ProblemId::Removed, message)
                 .steps(scaling)
-                .steps([NextStep::note(RAISE_THRESHOLD)])
+                .steps([NextStep::note(advice)])
         })
     }
 

@@ -88,6 +88,22 @@ fn former_members(observed: &Observation) -> Vec<PodName> {
         .collect()
 }
 
+/// Whether a server that the leader does not list may have writes that the leader lacks, whatever their indexes are.
+///
+/// A minority can give itself a new Raft configuration, as a server does in recovery mode (`docs/facts/openbao.md` O53).
+/// A server that was really removed names the leader that removed it, which is a member or names a later leader.
+pub(crate) fn may_have_split_from(pod: &PodName, observed: &Observation) -> bool {
+    let (Some(list), Some(set)) = (observed.membership.known(), observed.voters.known()) else {
+        return false;
+    };
+    let replicas = set.replicas as usize;
+    let mut leaders = std::iter::successors(Some(pod.clone()), |it| {
+        named_leader(observed, observed.pod(it)?)
+    })
+    .take(replicas);
+    list.peers.len() < quorum(replicas) && !leaders.any(|it| list.peer(&it).is_some())
+}
+
 fn agreed<'a>(observed: &'a Observation, former: &[PodName]) -> Result<Leader<'a>, Blocker> {
     let workload = observed.voters.known().ok_or_else(|| Blocker::Unseen {
         what: "the voters".to_owned(),

@@ -54,3 +54,22 @@ fn a_standby_is_replaced_only_if_its_log_has_diverged() {
         &["kubectl"],
     );
 }
+
+/// Only `prod-0` is in its own Raft configuration. The others name these leaders.
+fn leading_alone(named: [u32; 2]) -> Case {
+    let mut case = Case::healthy();
+    case.peers().truncate(1);
+    for (ordinal, leader) in [1, 2].into_iter().zip(named) {
+        let answer = case.raft(ordinal);
+        answer.leader_address = Some(format!("https://prod-{leader}.prod:8200"));
+        answer.leader_cluster_address = None;
+    }
+    case
+}
+
+#[test]
+fn a_majority_is_not_replaced_with_the_data_of_a_leader_that_it_never_followed() {
+    leading_alone([1, 1]).expect(&["removed", "removed"], &["newer data"], &["repair member"]);
+    // A scale-down removed prod-2 while prod-1 led, and then prod-1.
+    leading_alone([0, 1]).expect(&["removed", "removed"], &["repair member"], &["newer data"]);
+}
