@@ -50,8 +50,14 @@ pub(super) fn revert_image(context: Context<'_>) -> Option<NextStep> {
         return None;
     }
     let running = leader.image.as_deref()?;
+    let setting = match image::tag(running) {
+        Some(tag) if image::repository(running) == image::repository(next) => {
+            format!("server.image.tag to {tag}")
+        }
+        _ => format!("the image back to {running}"),
+    };
     Some(context.apply_values(&format!(
-        "A repair cannot apply {next}, so first set the image back to {running} in your values"
+        "A repair cannot apply {next}, so first set {setting} in your values"
     )))
 }
 
