@@ -9,11 +9,11 @@ use kube::{
     Client, Config,
     client::{Body, ConfigExt},
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tower::{BoxError, ServiceBuilder, service_fn};
 
 use super::{
-    count::RequestCounts,
+    count::{RequestCounts, verb},
     login::{Login, LoginError, Session},
     request_deadline::RequestDeadline,
     response_limit,
@@ -107,7 +107,17 @@ impl Sender {
         if let Some(header) = login.authorization() {
             request.headers_mut().insert(AUTHORIZATION, header.clone());
         }
-        let response = login.pool().send(request, &self.deadline).await?;
+        let began = Instant::now();
+        let response = login.pool().send(request, &self.deadline).await;
+        // The query is omitted, because that of an exec contains a whole script.
+        tracing::debug!(
+            verb = verb(&head.method, &head.uri),
+            path = head.uri.path(),
+            status = response.as_ref().ok().map(|it| it.status().as_u16()),
+            ms = began.elapsed().as_millis(),
+            "API request"
+        );
+        let response = response?;
         if response.status() != StatusCode::UNAUTHORIZED {
             login.mark_accepted();
         }
