@@ -17,7 +17,10 @@ def tokenless(ctx):
     with served(ctx, cluster, to) as beside:
         refused = Baoctl(ctx, *words).finish(expect=3)
         check("--no-token" in str(refused.result["error"]), f"the refusal is {refused.result['error']}")
-        last = Baoctl(ctx, *words, "--no-token").finish()
+        # Without a token, nothing can show whether 2.7 lacks the plugin of a mount.
+        doubt = Baoctl(ctx, *words, "--no-token").finish(expect=3).result["error"]
+        check("cannot read the mounts" in doubt["message"] and "--no-trial" in doubt["hint"], str(doubt))
+        last = Baoctl(ctx, *words, "--no-token", "--no-trial").finish()
     check(released(last)[-1:] == [leader], f"{released(last)} were let go, {leader} led")
     check(not last.saw(started("stepDown")), "somebody was asked to step down")
     check(beside.leaders["leader_moves"] == 1, f"{beside.leaders['leader_moves']} leader moves")

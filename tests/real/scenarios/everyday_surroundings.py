@@ -39,7 +39,7 @@ def certificate(ctx: Context) -> Entry:
     run = pipeline.upgrade("--restart", "--allow-downtime").finish()
     pipeline.paste(status)
     serve_expired_certificate(cluster)
-    check("has expired" in str(pipeline.upgrade().finish().result["warnings"]), "the upgrade does not warn")
+    check("has expired" in pipeline.upgrade().finish(3).result["error"]["message"], "the refusal has another reason")
     return entry("2.7.2", "2.7.2", [run], replicas=1)
 
 
@@ -63,14 +63,15 @@ def second_file(ctx: Context) -> Entry:
     ctx.stack.apply({**role, "rules": [it for it in role["rules"] if it["resources"] != ["secrets"]]})
     Baoctl(ctx, "pause", *ON, **pipeline.writer).finish()
     cluster.helm_upgrade(chart_version="0.29.0")
-    pipeline.upgrade().finish()
+    error = pipeline.upgrade().finish(5).result["error"]
+    check("cannot get Secret extra" in error["message"], str(error))
     check_applied(cluster)
     strategy = cluster.object("statefulsets", "prod")["spec"]["updateStrategy"]
     check(not strategy.get("rollingUpdate", {}).get("partition") and pod_uids(cluster) == pods, str(strategy))
 
     ctx.stack.apply(role)
-    warnings = pipeline.upgrade().finish().result["warnings"]
-    check("Secret extra changed" in str(warnings), f"the new labels hide the change: {warnings}")
+    error = pipeline.upgrade().finish(3).result["error"]
+    check("Secret extra changed" in error["message"], f"the new labels hide the change: {error}")
     Baoctl(ctx, "pause", *ON, **pipeline.writer).finish()
     pipeline.review(replace(cluster.values, image=image_of(TO)))
     cluster.helm_upgrade(image_of(TO))
