@@ -160,10 +160,7 @@ pub(super) fn loopback(context: Context<'_>, logged: Option<&Membership>) -> Opt
                 .command(cluster, ""),
             )
         }
-        (Some(pod), Some(_)) => NextStep::run(
-            "To join it again with its configured cluster address",
-            Goal::Member { pod: pod.clone() }.command(cluster, ""),
-        ),
+        // Any other leader sends entries to itself at that address, and so deposes itself at once.
         _ => NextStep::run(
             "Rebuild the list of members, which needs --accept-data-loss if they all run. To see \
              what each server has",

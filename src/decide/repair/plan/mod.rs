@@ -22,6 +22,7 @@ use crate::{
     model::{
         advice::command::Command,
         assessment::Assessment,
+        assessment::ProblemId,
         cluster::Cluster,
         kubernetes::workload::Workload,
         names::PodName,
@@ -145,7 +146,7 @@ pub(crate) fn propose(
     })?;
     draft.keeps_key(&steps);
     hide_self_init(&mut steps, set, view);
-    let may_be_outvoted = draft.volumes.len() > 1 && view.leader().is_none();
+    let may_be_outvoted = draft.volumes.len() > 1 && must_stand_still(view);
     let newest = set
         .pods
         .iter()
@@ -449,4 +450,12 @@ impl Draft<'_> {
                 ),
         );
     }
+}
+
+/// Whether a growing Raft index would show a leader that baoctl does not see. With a loopback address, each
+/// election adds an entry, although no server becomes active.
+fn must_stand_still(view: &View) -> bool {
+    let only_elects = view.whole.problem(ProblemId::LoopbackAddress).is_some()
+        && view.observed.possible_voters().all(|it| view.responds(&it));
+    view.leader().is_none() && !only_elects
 }
