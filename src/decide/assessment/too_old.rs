@@ -11,6 +11,7 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{NewerLeader, Problem, ProblemId},
+        check::CheckId,
         cluster::Cluster,
         image::{repository, tag},
         kubernetes::{
@@ -130,13 +131,20 @@ impl<'a> Context<'a> {
             )];
         }
         let purpose = "Give the pod the version that the leader runs";
-        // The operator keeps the template and the partition, with which a deleted pod would return as it is.
+        // The operator keeps the template and the partition, with which a deleted pod can return as it is.
         if let Some(cluster) = operated {
             let leader = leadership::sole_claimant(observed)
                 .and_then(|it| image_version::of_pod(it, observed));
+            let set = observed.set_of(name).filter(|it| !it.withholds_template());
+            let template = set.and_then(|it| image_version::by_tag(it.image.as_deref()?, observed));
+            if template.is_some() && template == leader {
+                return vec![NextStep::run(purpose, self.kubectl("delete pod").arg(name))];
+            }
             let version = leader.map_or_else(|| "VERSION".to_owned(), |it| it.to_string());
             let upgrade =
                 Command::baoctl("upgrade rolling", &cluster.reference).flag("--to", version);
+            // The versions differ already, and this upgrade ends that.
+            let upgrade = upgrade.flag("--ignore-check", CheckId::BaoVersionsUniform);
             return vec![NextStep::run(purpose, upgrade)];
         }
         let mut steps = vec![NextStep::note(purpose)];
