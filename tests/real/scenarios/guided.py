@@ -18,7 +18,7 @@ from fixture.waiting import until
 from stack import helm, images
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, Stage, built, check, entry, watched
+from .base import ON, Baoctl, Scenario, Stage, built, check, entry, image_of, watched
 from .chart import served
 from .chart_case import Entry, check_secret, installed
 from .chart_rolling_update import check_strategy_restored
@@ -346,6 +346,20 @@ def patch_release(ctx: Context) -> Entry:
     return entry("2.7.1", TO, replicas=1, exit_code=0)
 
 
+def pending_minor(ctx: Context) -> Entry:
+    """Helm has applied a new minor version before baoctl ran. `status` leads to the guide."""
+    user = _User(ctx, replicas=1)
+    user.cluster.helm_upgrade(image_of(TO))
+    status = user.finish(user.start("baoctl status -n vault"))
+    check("pending-irreversible" in status, f"status does not warn: {status}")
+    dialogue = user.start(shlex.join(commands(status, "baoctl")[0]))
+    dialogue.answer_when_asked({"plain HTTP?": "y", "Token for": user.root, **_UPGRADE_ANSWERS})
+    dialogue.answer(_CONFIRMATION, TO)
+    user.finish(dialogue)
+    user.check_ordinary_work()
+    return entry(FROM, TO, replicas=1, exit_code=0)
+
+
 def late_restart(ctx: Context) -> Entry:
     """The only server restarts with the new version at the last question. The early snapshot undoes that."""
     user = _User(ctx, replicas=1)
@@ -471,6 +485,7 @@ SCENARIOS = [
         for name, key in (("chart-umbrella", "openbao"), ("chart-umbrella-alias", "secrets"))
     ),
     Scenario("guided-pending-change", Stage.PATHS, "the guide offers a pending change first", pending_change),
+    Scenario("guided-pending-minor", Stage.PATHS, "`status` leads to the guide", pending_minor),
     Scenario("guided-paused", Stage.PATHS, "`pause` stops a guide that waits for the values", paused),
     Scenario("guided-default", Stage.REAL, "one command migrates and upgrades a default install", default_install),
     Scenario("guided-patch", Stage.REAL, "a patch release also gets a snapshot", patch_release),
