@@ -17,6 +17,7 @@ use serde_json::json;
 use super::{
     adapter::Kube,
     names::{self, core_path},
+    rules::Rules,
 };
 use crate::{
     k8s::{
@@ -42,8 +43,12 @@ pub(super) async fn review(
     namespace: &str,
     permissions: &[Permission],
 ) -> Vec<(Permission, Fact<bool>)> {
+    let rules = &Rules::read(client, namespace).await;
     stream::iter(permissions.iter().cloned())
         .map(|permission| async move {
+            if rules.confirm(&permission) {
+                return (permission, Fact::Known(true));
+            }
             let allowed = allowed(client, namespace, &permission).await;
             (permission, Fact::from(allowed))
         })

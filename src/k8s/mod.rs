@@ -17,6 +17,7 @@ mod operator;
 mod repair;
 mod replacement;
 mod result_store;
+mod rules;
 mod run_record;
 mod server_config;
 mod side_lease;

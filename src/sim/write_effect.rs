@@ -26,8 +26,7 @@ pub(super) fn is_write(request: &Request<Bytes>) -> bool {
     let reads_file = path.ends_with("/exec") && request.body().starts_with(b"[\"cat\"");
     request.method() != Method::GET
         && !tried
-        && !path.contains("accessreviews")
-        && !path.contains("subjectreviews")
+        && !path.contains("/selfsubject")
         && !path.ends_with("/token")
         && !reads_file
 }

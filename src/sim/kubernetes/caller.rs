@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use http::HeaderMap;
+use serde_json::{Value, json};
 
 use crate::model::rights::Role;
 
@@ -141,6 +142,33 @@ impl Rights {
                 .any(|rule| rule.allows(group, resource, verb, name))
         });
         granted && self.allows(caller, verb, resource)
+    }
+
+    /// The caller's rules in a namespace. RBAC cannot express a denial, so with one they are not listed, as
+    /// with a webhook authorizer.
+    pub(super) fn listed(&self, caller: &Caller, namespace: &str) -> Option<Vec<Value>> {
+        if !self.denied.is_empty() || caller.user == OPERATOR {
+            return None;
+        }
+        let Some(roles) = self.bound_to(caller) else {
+            let verbs = [
+                "get", "list", "watch", "create", "update", "patch", "delete",
+            ];
+            return Some(vec![
+                json!({ "verbs": verbs, "apiGroups": ["*"], "resources": ["*"] }),
+            ]);
+        };
+        let granted = roles
+            .iter()
+            .filter(|role| role.namespace.as_deref().is_none_or(|it| it == namespace))
+            .flat_map(|role| &role.rules);
+        let listed = granted.map(|it| {
+            json!({
+                "verbs": it.verbs, "apiGroups": [it.group],
+                "resources": [it.resource], "resourceNames": it.objects,
+            })
+        });
+        Some(listed.collect())
     }
 
     pub(super) fn is_bound(&self, caller: &Caller) -> bool {

@@ -37,6 +37,20 @@ pub(super) fn who(caller: &Caller) -> Answer {
 }
 
 impl Kubernetes {
+    /// Serves a SelfSubjectRulesReview.
+    pub(super) fn rules(&self, body: &Value, caller: &Caller) -> Answer {
+        let namespace = body["spec"]["namespace"].as_str().unwrap_or_default();
+        let rules = self.rights.listed(caller, namespace);
+        Answer::json(
+            201,
+            &json!({
+                "apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectRulesReview",
+                "metadata": {}, "spec": {},
+                "status": { "incomplete": rules.is_none(), "resourceRules": rules.unwrap_or_default(), "nonResourceRules": [] },
+            }),
+        )
+    }
+
     /// Serves a SelfSubjectAccessReview.
     pub(super) fn may(&self, body: &Value, caller: &Caller) -> Answer {
         let asked = &body["spec"]["resourceAttributes"];

@@ -53,6 +53,9 @@ impl Kubernetes {
             "/apis/authentication.k8s.io/v1/selfsubjectreviews" if post => {
                 return whole(review::who(caller));
             }
+            "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews" if post => {
+                return whole(self.rules(&body(request)?, caller));
+            }
             "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews" if post => {
                 return whole(self.may(&body(request)?, caller));
             }

@@ -190,7 +190,8 @@ async fn a_statefulset_that_is_missing_or_owned_by_another_cluster_is_absent() {
 #[tokio::test]
 async fn a_failed_access_review_does_not_affect_the_other_reviews() {
     let api = Api::default();
-    api.answer(201, json!({ "spec": {}, "status": { "allowed": true } }))
+    api.refuse(403, "no rules")
+        .answer(201, json!({ "spec": {}, "status": { "allowed": true } }))
         .refuse(500, "boom");
     let permission = |resource: &str, namespace: Option<&str>| Permission {
         group: String::new(),
@@ -207,7 +208,7 @@ async fn a_failed_access_review_does_not_affect_the_other_reviews() {
     let answers = api.kube().review(&permissions).await;
     assert_eq!(answers[0].1, Fact::Known(true));
     assert!(answers[1].1.unknown().is_some());
-    let attributes = &api.asked()[0].body["spec"]["resourceAttributes"];
+    let attributes = &api.asked()[1].body["spec"]["resourceAttributes"];
     assert_eq!(attributes["resource"], "pods");
     assert_eq!(attributes["subresource"], "eviction");
     assert_eq!(attributes["namespace"], "vault");
