@@ -14,7 +14,7 @@ use jiff::Timestamp;
 use super::{
     connect::{
         Use,
-        first_reads::FirstReads,
+        first_reads::{FirstReads, Sharing},
         lease_holder::driver,
         session::{KubeSession, Session},
     },
@@ -68,7 +68,7 @@ pub(super) async fn save(
     if !path.is_dir() {
         check(path)?;
     }
-    let reads = FirstReads::patient(target.request_timeout);
+    let reads = FirstReads::patient(target.request_timeout).with_sharing(Sharing::Observation);
     let kubernetes =
         KubeSession::open(target, arguments.operands.cluster.as_deref(), None, reads).await?;
     let cluster = kubernetes.cluster().await?;

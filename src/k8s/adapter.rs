@@ -103,6 +103,8 @@ pub struct Kube<C> {
     pub(super) trial_uid: RefCell<Option<String>>,
     /// Whether `exec` avoids WebSockets, which the simulated API server does not support.
     pub(crate) has_plain_exec: Cell<bool>,
+    /// The setting of `own`, if this adapter may read ahead.
+    pub(crate) shared_reads: super::SharedReads,
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -146,6 +148,7 @@ impl<C: Clock + 'static> Kube<C> {
             endpoints: OnceCell::new(),
             trial_uid: RefCell::default(),
             has_plain_exec: Cell::new(false),
+            shared_reads: super::SharedReads::default(),
         })
     }
 

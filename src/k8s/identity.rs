@@ -7,7 +7,10 @@ use std::{
 };
 
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
-use kube::ResourceExt;
+use kube::{
+    ResourceExt,
+    core::{Selector, SelectorExt as _},
+};
 
 use super::adapter::Kube;
 use crate::{
@@ -66,8 +69,18 @@ impl<C: Clock + 'static> Kube<C> {
         let Some(chart) = &cluster.chart else {
             return Ok(BTreeSet::new());
         };
-        let claims = self.list::<PersistentVolumeClaim>("persistentvolumeclaims", &chart.selector);
-        Ok(lasting_uids(&Box::pin(claims).await?.0))
+        // Without a selector, this is the same request as that of an examination.
+        let all = self.list::<PersistentVolumeClaim>("persistentvolumeclaims", "");
+        let (mut claims, _) = Box::pin(all).await?;
+        let wanted = chart
+            .selector
+            .split(',')
+            .filter_map(|it| it.split_once('='));
+        let selector: Selector = wanted
+            .map(|(key, value)| (key.to_owned(), value.to_owned()))
+            .collect();
+        claims.retain(|it| selector.matches(it.labels()));
+        Ok(lasting_uids(&claims))
     }
 
     /// Compares a chart cluster that was just read with the one that the command started with.

@@ -14,6 +14,7 @@ mod leases;
 mod listing;
 mod names;
 mod operator;
+mod read_ahead;
 mod repair;
 mod replacement;
 mod result_store;
@@ -31,7 +32,8 @@ pub use access::{serves_clusters, user};
 pub use adapter::{Access, Kube};
 pub(crate) use chart::remains::{Remains, find as find_remains};
 pub(crate) use client::{
-    configuration::ResolvedContexts, login::LoginError, unverified::get_unverified,
+    configuration::ResolvedContexts, login::LoginError, shared_reads::MAX_AGE as MAX_SHARED_AGE,
+    unverified::get_unverified,
 };
 pub use client::{
     configuration::contexts,
@@ -41,6 +43,7 @@ pub use client::{
     forward::PortForward,
     impersonation::OperatorAccount,
     request_deadline::RequestDeadline,
+    shared_reads::SharedReads,
 };
 pub(crate) use clusters::{by_statefulset, clusters_in};
 pub use clusters::{chart_clusters, clusters};

@@ -24,7 +24,7 @@ use super::{
     world::Shared,
 };
 use crate::{
-    k8s::{RequestCounts, RequestDeadline},
+    k8s::{RequestCounts, RequestDeadline, SharedReads},
     ports::Clock as _,
 };
 
@@ -36,6 +36,7 @@ pub fn client(
     caller: Caller,
     namespace: &str,
     counts: &RequestCounts,
+    shared: &SharedReads,
     limit: Duration,
 ) -> Client {
     let clock = VirtualClock::start(world);
@@ -44,6 +45,7 @@ pub fn client(
         Box::pin(async move { clock.sleep(limit).await })
     });
     let service = ServiceBuilder::new()
+        .layer(shared)
         .layer(counts)
         .layer(deadline)
         .service(ApiServer {

@@ -10,7 +10,7 @@ use crate::ports::{Clock, PortError, of_requests, within};
 pub(crate) const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The delay before a failed request or preflight evaluation is retried.
-pub(crate) const PAUSE: Duration = Duration::from_secs(2);
+pub(crate) const PAUSE: Duration = crate::k8s::MAX_SHARED_AGE;
 
 /// The timeouts and retry policy of the initial reads.
 #[derive(Debug, Clone, Copy)]
@@ -21,15 +21,35 @@ pub(crate) struct FirstReads {
     patience: Duration,
     /// How long the Kubernetes login before the reads may take. `None` means no limit.
     pub(crate) login_timeout: Option<Duration>,
+    pub(crate) sharing: Sharing,
+}
+
+/// Whether a command's steps share the responses to their reads, and which reads it sends at once.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Sharing {
+    /// For a command that polls without writing.
+    Off,
+    /// None is sent ahead, because the Role of `pause` must be enough.
+    Responses,
+    /// The reads of an observation.
+    Observation,
+    /// Also those of an examination.
+    Examination,
 }
 
 impl FirstReads {
+    pub(crate) const fn with_sharing(mut self, sharing: Sharing) -> Self {
+        self.sharing = sharing;
+        self
+    }
+
     /// Does not retry. A read-only command fails immediately, and the user can run it again.
     pub(crate) const fn once(request_timeout: Duration) -> Self {
         Self {
             read: of_requests(request_timeout),
             patience: Duration::ZERO,
             login_timeout: None,
+            sharing: Sharing::Off,
         }
     }
 
@@ -40,6 +60,7 @@ impl FirstReads {
             read: of_requests(request_timeout),
             patience: PATIENCE,
             login_timeout: None,
+            sharing: Sharing::Off,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::{
     Destinations, GivenToken, Tls, Use,
-    first_reads::FirstReads,
+    first_reads::{FirstReads, Sharing},
     session::{KubeSession, Session},
 };
 use crate::{
@@ -26,12 +26,18 @@ pub(crate) async fn connect_with(
     request: &Request,
     token: Option<GivenToken>,
 ) -> Result<Session<Tls, SystemClock>, Error> {
-    open_session(request, open(destinations, request).await?, token).await
+    open_session(
+        request,
+        open(destinations, request, Sharing::Off).await?,
+        token,
+    )
+    .await
 }
 
 pub(crate) async fn open(
     destinations: &Destinations,
     request: &Request,
+    sharing: Sharing,
 ) -> Result<KubeSession<SystemClock>, Error> {
     let timeout = request.target.request_timeout;
     let first_reads = if request.dry_run {
@@ -39,7 +45,9 @@ pub(crate) async fn open(
     } else {
         FirstReads::patient(timeout)
     };
-    let first_reads = first_reads.with_login_timeout(request.change.run.timeout);
+    let first_reads = first_reads
+        .with_login_timeout(request.change.run.timeout)
+        .with_sharing(sharing);
     let lock = Some(&request.change.lock);
     KubeSession::open_in(
         destinations,

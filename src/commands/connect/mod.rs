@@ -19,7 +19,7 @@ use std::rc::Rc;
 
 use self::{
     api_server::{ApiServer, unconfigured},
-    first_reads::FirstReads,
+    first_reads::{FirstReads, Sharing},
     listeners::CaSource,
     only_cluster::only_cluster,
     session::{ConnectOptions, KubeSession, Session},
@@ -52,7 +52,7 @@ use crate::{
         names::ClusterRef,
         run::intent::StepDownVia,
     },
-    ports::{Dial, PortError, Stream},
+    ports::{Clock as _, Dial, PortError, Stream},
 };
 
 /// Opens streams to the pods, either by port-forward or directly.
@@ -126,6 +126,9 @@ impl KubeSession<SystemClock> {
             .await?;
         let client = connection.client().map_err(unconfigured)?;
         let clock = SystemClock::start();
+        if first_reads.sharing != Sharing::Off {
+            connection.shared_reads().begin(move || clock.monotonic());
+        }
         let server = ApiServer::of(&connection);
         let namespace = target
             .namespace
@@ -185,6 +188,13 @@ impl KubeSession<SystemClock> {
             destinations.identity((cluster, server.clone(), target.kind, target.api_group));
         if let Some(account) = &operator {
             kube.trust_operator(account.clone());
+        }
+        if first_reads.sharing >= Sharing::Observation {
+            kube.shared_reads = connection.shared_reads().clone();
+            kube.read_ahead_for_observation();
+        }
+        if first_reads.sharing == Sharing::Examination {
+            kube.read_ahead_for_examination();
         }
         Ok(Self {
             kube: Rc::new(kube),

@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, env, future::Future, path::PathBuf, rc::Rc, time::Duration};
 
+use futures::future::{Either, select};
 use secrecy::SecretString;
 
 use super::{
@@ -157,7 +158,11 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
     /// Reads the OpenBaoCluster. If it is missing or forbidden, tries the Helm chart's StatefulSet
     /// of that name, unless `--kind` or `--api-group` rules that out.
     pub(crate) async fn cluster(&self) -> Result<Cluster, Error> {
-        self.unless_replaced(self.find_cluster()).await
+        let ahead = Box::pin(self.kube.read_ahead_for_chart());
+        match select(ahead, Box::pin(self.unless_replaced(self.find_cluster()))).await {
+            Either::Left(((), find)) => find.await,
+            Either::Right((found, _)) => found,
+        }
     }
 
     async fn find_cluster(&self) -> Result<Cluster, Error> {

@@ -22,7 +22,7 @@ use super::{
 use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
-        connect::for_upgrade,
+        connect::{first_reads::Sharing, for_upgrade},
         platform::{CHART, Conventions, LoginDefaults, OPERATOR},
         preflight::strategy_of,
         rbac::{self, Account},
@@ -328,7 +328,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
     let request = clusters
         .shared
         .request(&member, FleetStrategy::Rolling, clusters.now())?;
-    let kubernetes = for_upgrade::open(&clusters.destinations, &request).await?;
+    let kubernetes = for_upgrade::open(&clusters.destinations, &request, Sharing::Off).await?;
     let cluster = kubernetes.cluster().await?;
     // Write the name of the operator's ServiceAccount into the entry. The Jobs cannot discover it
     // themselves, because they lack permission to read the admission policies.

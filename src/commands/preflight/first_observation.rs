@@ -42,17 +42,22 @@ impl FirstObservation {
     ) -> Result<Self, Error> {
         let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
-        let observed = loop {
-            let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
-            let waited = clock.monotonic().saturating_sub(began);
-            let is_settled = observed.knows_the_template() && !cure::is_undecided(&observed);
-            if is_settled || waited + PAUSE > PATIENCE {
-                break observed;
+        let observed = async {
+            loop {
+                let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+                let waited = clock.monotonic().saturating_sub(began);
+                let is_settled = observed.knows_the_template() && !cure::is_undecided(&observed);
+                if is_settled || waited + PAUSE > PATIENCE {
+                    break observed;
+                }
+                tracing::info!(
+                    "the template is not observed yet, or a server may be down; retrying"
+                );
+                clock.sleep(PAUSE).await;
             }
-            tracing::info!("the template is not observed yet, or a server may be down; retrying");
-            clock.sleep(PAUSE).await;
         };
-        let user = session.kubernetes.user().await?;
+        let (observed, user) = futures::join!(observed, session.kubernetes.user());
+        let user = user?;
         let now = clock.wall();
         Ok(Self {
             cluster: observed.cluster.known().unwrap_or(&session.cluster).clone(),

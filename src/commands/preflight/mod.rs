@@ -30,7 +30,7 @@ use self::{
 use super::{
     connect::{
         Use,
-        first_reads::FirstReads,
+        first_reads::{FirstReads, Sharing},
         session::{KubeSession, Session},
     },
     output::{reports, suggestions::Suggestions},
@@ -113,7 +113,7 @@ pub(super) async fn run(
         target,
         arguments.cluster.as_deref(),
         Some(&arguments.lock),
-        FirstReads::once(target.request_timeout),
+        FirstReads::once(target.request_timeout).with_sharing(Sharing::Examination),
     )
     .await?;
     let cluster = kubernetes.cluster().await?;

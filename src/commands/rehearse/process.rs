@@ -25,10 +25,11 @@ use crate::{
     },
     engine::{Events, Stop},
     error::Error,
-    k8s::{self, Access, Kube, RequestCounts},
+    k8s::{self, Access, Kube, RequestCounts, SharedReads},
     model::{
         exit_code::ExitCode, names::ClusterRef, run::intent::StepDownVia, version_data::VersionData,
     },
+    ports::Clock as _,
     sim::{
         api, clock::VirtualClock, kubernetes::Caller, nodes::WorldTransport, scenario::Scenario,
         servers::GIVEN, world::Shared,
@@ -100,7 +101,7 @@ pub(super) async fn invoke(
     let cli =
         Cli::of(&words).map_err(|error| Error::new(ExitCode::Unexpected, error.to_string()))?;
     let request = request(&cli, screen)?;
-    let session = open_session(world, scenario, &request).await?;
+    let session = open_shared_session(world, scenario, &request).await?;
     let (events, receiver) = Events::channel();
     let verify = &request.change.verify;
     let invocation = Invocation {
@@ -134,11 +135,32 @@ pub(super) async fn open_session(
     scenario: &Scenario,
     request: &Request,
 ) -> Result<Session<WorldTransport, VirtualClock>, Error> {
+    open_session_with(world, scenario, request, &SharedReads::default()).await
+}
+
+/// Like `open_session`, with reads that are shared as they are in a command that runs once.
+pub(super) async fn open_shared_session(
+    world: &Shared,
+    scenario: &Scenario,
+    request: &Request,
+) -> Result<Session<WorldTransport, VirtualClock>, Error> {
+    let shared = SharedReads::default();
+    let clock = VirtualClock::start(world);
+    shared.begin(move || clock.monotonic());
+    open_session_with(world, scenario, request, &shared).await
+}
+
+async fn open_session_with(
+    world: &Shared,
+    scenario: &Scenario,
+    request: &Request,
+    shared: &SharedReads,
+) -> Result<Session<WorldTransport, VirtualClock>, Error> {
     let cluster = &scenario.cluster;
     let clock = VirtualClock::start(world);
     let counts = RequestCounts::default();
     let limit = request.target.request_timeout;
-    let client = |caller| api::client(world, caller, &cluster.namespace, &counts, limit);
+    let client = |caller| api::client(world, caller, &cluster.namespace, &counts, shared, limit);
     let own = client(Caller::admin(USER));
     let first_reads = FirstReads::patient(limit);
     let operator = match request.change.lock.as_operator {

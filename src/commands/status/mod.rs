@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::{
     connect::{
         Use,
-        first_reads::FirstReads,
+        first_reads::{FirstReads, Sharing},
         lease_holder::driver,
         report_unused,
         session::{KubeSession, Session},
@@ -88,11 +88,18 @@ pub(super) async fn run(
             "--watch prints more than one status, but this output format holds only one document";
         return Err(Error::new(ExitCode::Usage, message).hint("Pass -o ndjson"));
     }
+    let sharing = if arguments.goes_on() {
+        Sharing::Off
+    } else {
+        Sharing::Examination
+    };
     let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
         None,
-        FirstReads::once(target.request_timeout).with_login_timeout(arguments.timeout),
+        FirstReads::once(target.request_timeout)
+            .with_login_timeout(arguments.timeout)
+            .with_sharing(sharing),
     )
     .await?;
     let has_resource = target.kind != Some(KindArg::StatefulSet);
@@ -160,10 +167,13 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
         kubernetes.kube.history(),
     );
     let operator = operator::why_stopped(kubernetes, &session.cluster);
-    let (mut report, history, stopped) = futures::join!(observation, history, operator);
+    let runs = Box::pin(unattended::read(kubernetes));
+    let (mut report, history, stopped, runs) = futures::join!(observation, history, operator, runs);
     report.assessment.notes.extend(stopped);
     report.status.last_run = history.unwrap_or_default().into_last_run();
-    Box::pin(unattended::report(session, &mut report)).await;
+    if let Some(runs) = runs {
+        unattended::report(session, runs, &mut report);
+    }
     if arguments.check {
         report.check();
     }

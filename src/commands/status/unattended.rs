@@ -2,36 +2,54 @@
 
 use super::Report;
 use crate::{
-    commands::connect::session::Session,
+    commands::connect::session::{KubeSession, Session},
     decide::assessment::runner_problem,
     model::{
         advice::next_step::NextStep,
         assessment::Problem,
         exit_code::ExitCode,
         kubernetes::runner::{Runner, Timer},
-        run::last_result::StoredResult,
+        run::last_result::{LastResult, StoredResult},
     },
     ports::{Clock, of_requests, within, within_or},
 };
 
-pub(super) async fn report<T, C: Clock + 'static>(session: &Session<T, C>, report: &mut Report) {
-    let kube = &session.kubernetes.kube;
-    let clock = &session.kubernetes.clock;
-    let limit = of_requests(session.kubernetes.request_timeout);
+/// The CronJob and the Jobs of the unattended commands, and the result of the last one.
+pub(super) struct Runs {
+    runner: Runner,
+    result: Option<LastResult>,
+}
+
+/// Returns `None` if the result cannot be read.
+pub(super) async fn read<C: Clock + 'static>(kubernetes: &KubeSession<C>) -> Option<Runs> {
+    let kube = &kubernetes.kube;
+    let clock = &kubernetes.clock;
+    let limit = of_requests(kubernetes.request_timeout);
     // A run stores its result before it exits, so this order never finds an exit without its result.
     let runner = within_or(clock, limit, kube.runner(), |_| Runner::default()).await;
     let stored = kube.stored_result::<StoredResult>(StoredResult::ANNOTATION);
-    let Ok(stored) = within(clock, limit, stored).await else {
-        return;
-    };
+    let stored = within(clock, limit, stored).await.ok()?;
     let mut objects = None;
     if stored.as_ref().is_some_and(|it| it.objects.is_some()) {
         objects = within_or(clock, limit, kube.objects_of_result(), |_| None).await;
     }
-    let mut result = stored.map(|it| it.for_objects(objects.as_ref()));
+    let result = stored.map(|it| it.for_objects(objects.as_ref()));
+    Some(Runs { runner, result })
+}
+
+pub(super) fn report<T, C: Clock>(
+    session: &Session<T, C>,
+    Runs { runner, mut result }: Runs,
+    report: &mut Report,
+) {
     let assessment = &mut report.assessment;
     let cluster = &session.cluster.reference;
-    let problem = runner_problem(&runner, result.as_ref(), cluster, clock.wall());
+    let problem = runner_problem(
+        &runner,
+        result.as_ref(),
+        cluster,
+        session.kubernetes.clock.wall(),
+    );
     let template = report.status.template.as_ref();
     let has_outdated_config = template.is_some_and(|it| !it.outdated_config.is_empty());
     let is_pending = has_outdated_config || template.is_some_and(|it| !it.behind.is_empty());

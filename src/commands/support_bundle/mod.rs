@@ -9,7 +9,8 @@ use serde_json::json;
 use self::archive::{Archive, Contents};
 use super::{
     connect::{
-        Destinations, Use,
+        Use,
+        first_reads::{FirstReads, Sharing},
         session::{KubeSession, Session},
     },
     output::recording,
@@ -39,8 +40,9 @@ use crate::{
         exit_code::ExitCode,
         fact::Fact,
         names::PodName,
+        observation::Observation,
         run::intent::{DriverChange, StepDownVia},
-        server::node::NodeView,
+        server::{node::NodeView, raft::Membership},
         version_data::VersionData,
     },
     ports::{BaoNodes as _, Clock, of_requests},
@@ -52,10 +54,11 @@ pub(super) async fn run(
     screen: Screen,
     arguments: &SupportBundleArgs,
 ) -> Result<ExitCode, Error> {
-    let kubernetes = KubeSession::open_to_read(
-        &Destinations::default(),
+    let kubernetes = KubeSession::open(
         target,
         arguments.cluster.as_deref(),
+        None,
+        FirstReads::once(target.request_timeout).with_sharing(Sharing::Examination),
     )
     .await?;
     let reference = kubernetes.kube.reference().clone();
@@ -109,13 +112,27 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
 ) -> Result<Contents, Error> {
     let limit = of_requests(session.kubernetes.request_timeout);
     let kube = &session.kubernetes.kube;
-    let collection = Box::pin(kube.collect(&session.cluster, arguments.log_lines, limit)).await;
-    let unread = match unread {
-        Some(error) if !collection.has_workload() => {
-            return Err(error.with_exit_code(ExitCode::Unreachable));
-        }
-        unread => unread.map(|error| error.body().message),
+    let why_unread = unread.as_ref().map(|error| error.body().message);
+    let of_servers = async {
+        let status = Box::pin(status::observe(session, why_unread.as_deref())).await;
+        let report = async {
+            match why_unread.clone() {
+                Some(why) => Err(why),
+                None => Box::pin(preflight_report(session, arguments)).await,
+            }
+        };
+        (
+            status,
+            futures::join!(report, Box::pin(raft_views(session))),
+        )
     };
+    let collection = Box::pin(kube.collect(&session.cluster, arguments.log_lines, limit));
+    let (collection, (status, (report, views))) = futures::join!(collection, Box::pin(of_servers));
+    if let Some(error) = unread
+        && !collection.has_workload()
+    {
+        return Err(error.with_exit_code(ExitCode::Unreachable));
+    }
     let Collection {
         objects,
         logs,
@@ -124,7 +141,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     let mut contents = Contents::new(redactor);
     let version = Document::VersionInfo(Box::new(version::this()));
     contents.add_json("version.json", &version)?;
-    let status = Box::pin(status::observe(session, unread.as_deref())).await;
+
     let mut assessment = status.assessment;
     if arguments.log_lines == 0 {
         for problem in &mut assessment.problems {
@@ -135,10 +152,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
     status.assessment = Some(assessment);
     let status = Document::UpgradeStatus(Box::new(status));
     contents.add_document("status", &status)?;
-    let report = match unread {
-        Some(why) => Err(why),
-        None => Box::pin(preflight_report(session, arguments)).await,
-    };
+
     match report {
         Ok(mut report) => {
             if let (Document::PreflightReport(report), 0) = (&mut report, arguments.log_lines) {
@@ -153,7 +167,7 @@ async fn collect<T: Transport, C: Clock + Clone + 'static>(
         }
         Err(why) => contents.add_missing("preflight", &why),
     }
-    Box::pin(add_raft_views(session, &mut contents)).await?;
+    add_raft_views(&views, &mut contents)?;
     for (resource, list) in objects {
         let name = format!("objects/{resource}.json");
         match list {
@@ -246,29 +260,44 @@ fn health_check(beginning: &Beginning<'_>) -> Goal {
     }
 }
 
-/// Adds each server's health, Raft indexes and member list. They can differ between servers.
-async fn add_raft_views<T: Transport, C: Clock + Clone + 'static>(
+/// An observation, and each server's own list of members in the order of its `nodes`.
+struct RaftViews {
+    observed: Observation,
+    members: Vec<Fact<Membership>>,
+}
+
+async fn raft_views<T: Transport, C: Clock + Clone + 'static>(
     session: &Session<T, C>,
+) -> RaftViews {
+    let observed = status::observed(session).await;
+    let names: Vec<PodName> = observed.nodes.keys().cloned().collect();
+    let mut members = Vec::new();
+    for (name, node) in &observed.nodes {
+        members.push(match observed.pod(name) {
+            Some(pod) if node.is_unsealed() => {
+                session.ports().nodes.own_members(pod, &names).await.into()
+            }
+            _ => Fact::not_read("the server is sealed or not initialized"),
+        });
+    }
+    RaftViews { observed, members }
+}
+
+/// Adds each server's health, Raft indexes and member list. They can differ between servers.
+fn add_raft_views(
+    RaftViews { observed, members }: &RaftViews,
     contents: &mut Contents,
 ) -> io::Result<()> {
-    let observed = status::observed(session).await;
     if let Some(why) = observed.voters.unknown() {
         contents.add_missing("raft", why);
     }
-    let names: Vec<PodName> = observed.nodes.keys().cloned().collect();
-    for (name, node) in &observed.nodes {
+    for ((name, node), members) in observed.nodes.iter().zip(members) {
         let file = format!("raft/{name}.json");
         let NodeView { health, leader } = node;
         if let Some(why) = health.unknown() {
             contents.add_missing(&file, why);
             continue;
         }
-        let members = match observed.pod(name) {
-            Some(pod) if node.is_unsealed() => {
-                session.ports().nodes.own_members(pod, &names).await.into()
-            }
-            _ => Fact::not_read("the server is sealed or not initialized"),
-        };
         if let Some(why) = members.unknown() {
             contents.add_missing(&format!("the Raft configuration from {name}"), why);
         }

@@ -87,9 +87,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     async fn read(&self, show: &Show) -> Result<Reading, Error> {
         let session = self.session;
         refuse_migration(&session.cluster)?;
-        if !self.request.dry_run {
-            session.kubernetes.kube.start_watches();
-        }
+
         let mut first = Box::pin(FirstObservation::take(session, &self.nonce)).await?;
         // The run that follows a cure shares its ID and its recording.
         first.run_id = show.result.run.clone().unwrap_or(first.run_id);
@@ -105,6 +103,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             Box::pin(reading.read(session, aim, None)).await?;
         }
         let mut work = reading.next_work(aim);
+        if may_write && !matches!(work, Ok(Work::Nothing(_))) {
+            session.kubernetes.kube.start_watches();
+        }
         if may_write
             && let Ok(Work::Run(run)) = &work
             && reading.lacks_data_version(run)

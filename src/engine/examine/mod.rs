@@ -102,9 +102,23 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
             };
         };
         let repair = Box::pin(self.unfinished_repair(observed, occasion)).await;
-        let (tested, configuration, services, nodes, inventory, mounted) = futures::join!(
-            Box::pin(servers::test(self.ports, observed)),
-            Box::pin(self.configuration(observed, occasion)),
+        let compared = async {
+            let configuration = Box::pin(self.configuration(observed, occasion)).await;
+            let pending = Box::pin(self.pending(observed, &configuration, occasion)).await;
+            (configuration, pending)
+        };
+        let is_thorough = matches!(occasion, Occasion::Report | Occasion::Preflight(..));
+        let tested = async {
+            let mut tested = Box::pin(servers::test(self.ports, observed)).await;
+            if is_thorough {
+                tested.namespaces = Box::pin(self.namespace_seals(observed)).await;
+                tested.certificates = Box::pin(self.certificates(observed)).await;
+            }
+            tested
+        };
+        let (tested, (configuration, pending), services, nodes, inventory, mounted) = futures::join!(
+            Box::pin(tested),
+            Box::pin(compared),
             Box::pin(self.services(occasion)),
             Box::pin(self.kube_nodes(observed, occasion)),
             Box::pin(self.inventory(observed, repair.as_ref())),
@@ -112,7 +126,7 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
         );
         let mut evidence = Evidence {
             hold: Fact::Known(self.kube.rollout_hold()),
-            pending: Box::pin(self.pending(observed, &configuration, occasion)).await,
+            pending,
             configuration,
             services,
             nodes,
@@ -153,10 +167,7 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
                 .await
                 .map_or(VolumeVersion::NotRead, VolumeVersion::Known);
         }
-        if matches!(occasion, Occasion::Report | Occasion::Preflight(..)) {
-            evidence.namespaces = Box::pin(self.namespace_seals(observed)).await;
-            evidence.certificates = Box::pin(self.certificates(observed)).await;
-        }
+
         evidence
     }
 }

@@ -16,6 +16,7 @@ use super::{
     proxy::is_local,
     request_deadline::RequestDeadline,
     retry_after::RetryAfter,
+    shared_reads::SharedReads,
 };
 
 /// The API server and the identity that the command line selects.
@@ -70,6 +71,7 @@ pub struct Connection {
     config: Config,
     context: Option<String>,
     counts: RequestCounts,
+    shared: SharedReads,
     sender: Arc<Sender>,
 }
 
@@ -126,6 +128,7 @@ impl Connection {
             config,
             context,
             counts: RequestCounts::default(),
+            shared: SharedReads::default(),
             sender,
         })
     }
@@ -206,8 +209,12 @@ impl Connection {
         &self.counts
     }
 
+    pub(crate) const fn shared_reads(&self) -> &SharedReads {
+        &self.shared
+    }
+
     fn build(&self, config: &Config) -> Result<Client, ConnectError> {
-        http_client::client(config, &self.counts, Arc::clone(&self.sender))
+        http_client::client(config, &self.counts, &self.shared, Arc::clone(&self.sender))
             .map_err(|error| ConnectError::Client(chain(&error)))
     }
 }

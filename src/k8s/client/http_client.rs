@@ -18,6 +18,7 @@ use super::{
     request_deadline::RequestDeadline,
     response_limit,
     retry_after::{self, RetryAfter},
+    shared_reads::SharedReads,
 };
 
 type Outcome = Result<Response<UnsyncBoxBody<Bytes, BoxError>>, BoxError>;
@@ -34,10 +35,12 @@ pub(super) struct Sender {
 pub(super) fn client(
     config: &Config,
     counts: &RequestCounts,
+    shared: &SharedReads,
     sender: Arc<Sender>,
 ) -> kube::Result<Client> {
     let send = service_fn(move |request| Arc::clone(&sender).send(request));
     let service = ServiceBuilder::new()
+        .layer(shared)
         .layer(counts)
         .layer(config.base_uri_layer())
         .layer(config.extra_headers_layer()?)
@@ -109,12 +112,15 @@ impl Sender {
         }
         let began = Instant::now();
         let response = login.pool().send(request, &self.deadline).await;
-        // The query is omitted, because that of an exec contains a whole script.
+        // The rest of the query is omitted, because that of an exec contains a whole script.
+        let mut query = form_urlencoded::parse(head.uri.query().unwrap_or_default().as_bytes());
+        let selector = query.find(|it| it.0 == "labelSelector");
         tracing::debug!(
             verb = verb(&head.method, &head.uri),
             path = head.uri.path(),
+            selector = selector.as_ref().map(|it| &*it.1),
             status = response.as_ref().ok().map(|it| it.status().as_u16()),
-            ms = began.elapsed().as_millis(),
+            ms = u64::try_from(began.elapsed().as_millis()).ok(),
             "API request"
         );
         let response = response?;

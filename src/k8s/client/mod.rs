@@ -19,6 +19,7 @@ pub(super) mod quantity;
 pub(super) mod request_deadline;
 mod response_limit;
 mod retry_after;
+pub(super) mod shared_reads;
 mod silence;
 pub(super) mod unverified;
 pub(super) mod watch;

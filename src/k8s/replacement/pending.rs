@@ -89,9 +89,14 @@ impl<C: Clock + 'static> Kube<C> {
         let live = live.ok_or_else(|| PortError::Conflict {
             what: format!("statefulset {}", set.name),
         })?;
+        let keys = servers.iter().map(async |server| match comparing {
+            Comparing::ToReport(Inspection::Objects) => None,
+            _ => Box::pin(self.changed_key(set, server)).await,
+        });
+        let keys = futures::future::join_all(keys).await;
         let mut differences = Vec::new();
         let mut selectors = None;
-        for server in servers {
+        for (server, changed_key) in servers.iter().zip(keys) {
             let Some(running) = pods.iter().find(|it| it.name_any() == server.pod.as_str()) else {
                 continue;
             };
@@ -122,10 +127,7 @@ impl<C: Clock + 'static> Kube<C> {
                 }
             }
             differences.push(Difference {
-                changed_key: match comparing {
-                    Comparing::ToReport(Inspection::Objects) => None,
-                    _ => Box::pin(self.changed_key(set, server)).await,
-                },
+                changed_key,
                 pod,
                 template,
                 config: of_config(server),

@@ -10,6 +10,7 @@ pub(crate) mod idle_cluster;
 pub(crate) mod input_files;
 mod rbac;
 mod replaced_cluster;
+mod requests;
 pub(crate) mod signals;
 mod snapshot;
 mod support_bundle;

@@ -37,7 +37,8 @@ fn recreated_chart(kept: &'static str) -> MockApi {
         } else if path.ends_with("/persistentvolumeclaims") {
             let uid = uid("claim");
             is_recreated.store(true, Ordering::Relaxed);
-            json!({ "metadata": { "name": "data-bao-openbao-0", "uid": uid } })
+            let labels = &set["spec"]["selector"]["matchLabels"];
+            json!({ "metadata": { "name": "data-bao-openbao-0", "uid": uid, "labels": labels } })
         } else {
             return Reply::Status(404);
         };
@@ -47,16 +48,11 @@ fn recreated_chart(kept: &'static str) -> MockApi {
 
 #[test]
 fn a_new_statefulset_is_the_same_cluster_only_if_it_has_kept_a_pod_or_a_claim() {
-    for (kept, flag, is_same) in [
-        ("pod", "--wait", true),
-        ("claim", "--wait", true),
-        ("nothing", "--wait", false),
-        ("nothing", "", false),
-    ] {
+    for (kept, is_same) in [("pod", true), ("claim", true), ("nothing", false)] {
         let api = recreated_chart(kept);
         let file = api.kubeconfig("{}");
         let output = baoctl(&format!(
-            "status bao-openbao -n vault --kind statefulset --kubeconfig {file} {flag}"
+            "status bao-openbao -n vault --kind statefulset --kubeconfig {file} --wait"
         ));
         // The scripted servers are down.
         let code = if is_same { 6 } else { 10 };
@@ -68,7 +64,7 @@ fn a_new_statefulset_is_the_same_cluster_only_if_it_has_kept_a_pod_or_a_claim() 
         assert_eq!(is_contacted, is_same, "{kept}: {output:?}");
         assert_eq!(
             format!("{output:?}").contains("new UID"),
-            !is_same && flag == "--wait",
+            !is_same,
             "{output:?}"
         );
     }

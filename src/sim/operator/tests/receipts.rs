@@ -41,6 +41,7 @@ async fn halted(shared: &Shared) {
             Caller::admin("jane"),
             "vault",
             &counts,
+            &crate::k8s::SharedReads::default(),
             Duration::from_secs(10),
         ),
         locked: None,
