@@ -103,20 +103,22 @@ impl Ownership {
                             sent.saturating_sub(*since) > lease.duration.max(DURATION)
                         }
                         None => {
-                            events
-                                .emit(
-                                    clock.wall(),
-                                    EventKind::Warning {
-                                        message: format!(
-                                            "the Lease was last held by {other}; waiting up to {} \
-                                             s to check whether that run is still active",
-                                            lease.duration.max(DURATION).as_secs()
-                                        ),
-                                    },
-                                )
-                                .await;
-                            watched = Some((lease.clone(), sent));
-                            false
+                            // The checks have read the Lease too. If it is unchanged, their time counts.
+                            let since = kube.first_seen(lease).map_or(sent, |it| it.min(sent));
+                            let limit = lease.duration.max(DURATION);
+                            let has_expired = sent.saturating_sub(since) > limit;
+                            if !has_expired {
+                                let message = format!(
+                                    "the Lease was last held by {other}; waiting up to {} s to \
+                                     check whether that run is still active",
+                                    limit.as_secs()
+                                );
+                                events
+                                    .emit(clock.wall(), EventKind::Warning { message })
+                                    .await;
+                            }
+                            watched = Some((lease.clone(), since));
+                            has_expired
                         }
                     },
                 },

@@ -182,6 +182,10 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
 }
 
 impl<P: Leases, C: Clock> Leases for WithDeadlines<'_, P, C> {
+    fn first_seen(&self, lease: &Lease) -> Option<Duration> {
+        self.port.first_seen(lease)
+    }
+
     forward! {
         within |it: &Self| it.api;
         fn lease() -> Option<Lease>;

@@ -93,6 +93,8 @@ pub struct Kube<C> {
     /// The annotations of baoctl's Lease, as last read or written.
     pub(super) notes: RefCell<Option<Rc<Notes>>>,
 
+    /// The last version of that Lease that was read, and when it was first received.
+    pub(super) lease_seen: RefCell<Option<(String, std::time::Duration)>>,
     /// The configuration file of each server container that was read, by pod UID and restart count.
     pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
     /// The template of each revision that was read. A revision never changes.
@@ -141,6 +143,7 @@ impl<C: Clock + 'static> Kube<C> {
             chart_hold: RefCell::default(),
             profile: OnceCell::new(),
             notes: RefCell::default(),
+            lease_seen: RefCell::default(),
 
             config_copies: RefCell::default(),
             revisions: RefCell::default(),

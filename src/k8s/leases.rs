@@ -71,6 +71,11 @@ impl<C: Clock + 'static> Leases for Kube<C> {
         stored.as_ref().map(read).transpose()
     }
 
+    fn first_seen(&self, lease: &Lease) -> Option<Duration> {
+        let (version, at) = self.lease_seen.borrow().clone()?;
+        (version == lease.resource_version.0).then_some(at)
+    }
+
     async fn write_lease(
         &self,
         current: Option<&Lease>,

@@ -357,6 +357,9 @@ pub trait Leases {
     /// The lease; `None` when there is none yet.
     async fn lease(&self) -> Result<Option<Lease>, PortError>;
 
+    /// When this process first received the Lease with this version, on its monotonic clock.
+    fn first_seen(&self, lease: &Lease) -> Option<Duration>;
+
     /// Writes the holder and renewal time, and returns the stored Lease. If `current` is given, the
     /// write is conditional on its resourceVersion. Otherwise it creates the Lease.
     async fn write_lease(

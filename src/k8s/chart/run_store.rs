@@ -51,7 +51,13 @@ impl<C: Clock + 'static> Kube<C> {
     pub(crate) async fn stored_lease(&self) -> Result<Option<Lease>, PortError> {
         let what = self.lease_what();
         let path = self.lease_path();
-        wire::get(&self.own, &what, &path).await
+        let lease = wire::get::<Lease>(&self.own, &what, &path).await?;
+        let version = lease.as_ref().and_then(Lease::resource_version);
+        let mut seen = self.lease_seen.borrow_mut();
+        if version.as_ref() != seen.as_ref().map(|it| &it.0) {
+            *seen = version.map(|it| (it, self.clock.monotonic()));
+        }
+        Ok(lease)
     }
 
     /// Reads the Lease, changes its annotations, and writes it back. A concurrent write causes a

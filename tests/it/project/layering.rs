@@ -100,7 +100,7 @@ fn external_crates_and_the_system_clock_are_used_only_in_allowed_layers() {
 }
 
 /// Port methods that need no deadline, because they have their own or nothing blocks on them.
-const ENDLESS: &[&str] = &["changed", "snapshot", "requests"];
+const ENDLESS: &[&str] = &["changed", "snapshot", "requests", "first_seen"];
 
 /// The engine and the commands must call the ports (the Kubernetes and OpenBao interfaces) through
 /// `WithDeadlines`, which must put a deadline on every call.
