@@ -38,18 +38,25 @@ pub(crate) fn assignment(
         }
         mode => mode,
     };
-    let reason = trial::reason(
-        mode,
-        run,
-        observed,
-        versions,
-        seal::is_migrated(preflight)
-            .then_some(Reason::Irreversible)
-            .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice))
-            .or(preflight.has_changed_key().then_some(Reason::ChangedKey))
-            .or(retries_seal.then_some(Reason::UnwatchedSeal))
-            .or(changes_setting(preflight).then_some(Reason::ChangedSetting)),
-    )?;
+    let of_configuration = seal::is_migrated(preflight)
+        .then_some(Reason::Irreversible)
+        .or((!devices.new.is_empty()).then_some(Reason::NewAuditDevice))
+        .or(preflight.has_changed_key().then_some(Reason::ChangedKey))
+        .or(retries_seal.then_some(Reason::UnwatchedSeal))
+        .or(changes_setting(preflight).then_some(Reason::ChangedSetting));
+    let has_other_reason = of_configuration.is_some();
+    let reason = trial::reason(mode, run, observed, versions, of_configuration)?;
+    let is_of_version =
+        matches!(reason, Reason::Irreversible | Reason::UnknownVersion) && !has_other_reason;
+    if is_of_version
+        && mode == TrialMode::IfNeeded
+        && proof == Proof::None
+        && serves_recorded_target(preflight)
+    {
+        return Err(
+            "the unfinished run has passed its checks, and a server already runs its target",
+        );
+    }
     let mut required_devices = audit::must_be_tried(preflight, &devices);
     if proof != Proof::None {
         required_devices.clone_from(&devices.new);
@@ -73,6 +80,17 @@ pub(crate) fn assignment(
         tolerates_untested: is_waived(CheckId::ConfigUntested),
         proof,
     })
+}
+
+/// Whether the run continues with the target that it has started with, and a server is up with that.
+fn serves_recorded_target(preflight: &Preflight<'_>) -> bool {
+    let observed = &preflight.survey.observed;
+    let target = &preflight.run.target;
+    let serves = |it: &NodeView| it.is_unsealed() && it.version() == Some(&target.version);
+    observed
+        .recorded_run()
+        .is_some_and(|it| it.target == *target)
+        && observed.nodes.values().any(serves)
 }
 
 /// What the trial must show before the run stops a server. A run that lacks consent stops no server.

@@ -2,10 +2,10 @@
 
 use super::{Healthy, Mutation};
 use crate::{
-    decide::example::start,
+    decide::example::{Example, start},
     model::{
         check::{finding::Verdict, waiver::Waiver},
-        run::pause::PauseRequest,
+        run::{intent::Order, pause::PauseRequest},
     },
 };
 
@@ -125,4 +125,25 @@ fn a_resumed_run_does_not_trust_the_snapshot_path_in_the_run_record() {
         verdict(|f| f.intent.snapshot = Some("mine.snap".into())),
         Verdict::Pass
     );
+}
+
+#[test]
+fn a_resumed_run_repeats_its_trial_only_until_a_server_runs_the_target() {
+    let has_trial = |is_recorded: bool, is_served: bool| {
+        let mut it = Healthy::new();
+        if is_recorded {
+            it.world = Example::under_way("2.6.2", Order::LeaderLast);
+            it.run = it.world.run.clone();
+        }
+        if is_served {
+            it.world.finish(2);
+        }
+        it.survey.observed = it.world.observed.clone();
+        super::check(&it.intent, &it.run, is_recorded, &it.survey)
+            .trial
+            .is_some()
+    };
+    assert!(has_trial(true, false));
+    assert!(has_trial(false, true));
+    assert!(!has_trial(true, true));
 }
