@@ -49,6 +49,8 @@ class Baoctl:
         self._news = threading.Condition()
         self._cursor, self._reading_over = 0, False
         self.exit_code, self.peak_rss_kib, self.seconds = None, 0, None
+        # When it closed its output, which is more exact than `seconds`.
+        self.output_seconds = None
         home = Path(ctx.workdir) / "home"
         home.mkdir(exist_ok=True)
         self.began = time.monotonic()
@@ -186,6 +188,7 @@ class Baoctl:
                         with contextlib.suppress(ProcessLookupError):
                             os.kill(self.pid, self._by)
                     self._news.notify_all()
+        self.output_seconds = time.monotonic() - self.began
         with self._news:
             self._reading_over = True
             self._news.notify_all()

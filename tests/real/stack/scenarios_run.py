@@ -130,13 +130,15 @@ def conclude(scenarios, board, conformance=False, bench=False):
         from conformance import cases
 
         return cases.conclude(scenarios, board, paths.TARGET / "conformance.json")
-    from scenarios import benchmark
+    from scenarios import benchmark, distance
 
     figures = benchmark.figures(entries) if bench else []
     write_report(entries, [asdict(figure) for figure in figures])
     _table(entries)
     for figure in figures:
         print(figure)
+    for line in distance.table(entries):
+        print(line)
     if outcomes := Counter(entry["outcome"] for entry in entries if "outcome" in entry):
         print("episodes without harm: " + ", ".join(f"{number} {it}" for it, number in outcomes.most_common()))
     for reason, number in Counter(it for entry in entries for it in entry.get("exemptions", ())).items():
