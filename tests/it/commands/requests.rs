@@ -12,7 +12,7 @@ const SHARED_FOR: SignedDuration = SignedDuration::from_secs(2);
 
 #[test]
 fn status_reads_no_object_twice() {
-    for strategy in ["chart", "rolling"] {
+    for strategy in ["chart", "rollingUpdate"] {
         let scenario =
             format!("name: x\nto: 2.6.2\ncluster: {{ version: 2.6.1, strategy: {strategy} }}\n");
         let server = Server::start(&format!("requests-{strategy}"), &scenario);
