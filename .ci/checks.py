@@ -1,7 +1,5 @@
 """The checks of .ci/full: its stages of commands, and the real scenarios of its other stages."""
 
-from __future__ import annotations
-
 import subprocess
 from dataclasses import dataclass
 from fnmatch import fnmatchcase

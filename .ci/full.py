@@ -1,7 +1,5 @@
 """Runs the checks that are too long for .ci/run, except those that have already passed on this code."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json

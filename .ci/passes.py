@@ -1,7 +1,5 @@
 """The commit at which each check last passed, and whether that pass still counts."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess

@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Builds the files of a release. docs/development/contributing.md describes them."""
 
-from __future__ import annotations
-
 import argparse
 import gzip
 import hashlib
@@ -216,7 +214,7 @@ def has_macos_binary(archive: Path) -> bool:
         with tarfile.open(archive, "r:gz") as tar:
             binary = tar.extractfile("baoctl")
             return binary is not None and binary.read(len(_MACH_O_ARM64)) == _MACH_O_ARM64
-    except (OSError, KeyError, EOFError, tarfile.TarError):
+    except OSError, KeyError, EOFError, tarfile.TarError:
         return False
 
 

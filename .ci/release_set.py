@@ -1,7 +1,5 @@
 """The checks that a release must pass."""
 
-from __future__ import annotations
-
 import hashlib
 
 from checks import Check, named

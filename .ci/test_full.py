@@ -76,7 +76,7 @@ class FullTest(unittest.TestCase):
         for name, text in {".ci/stage": STAGE, "tests/real/run": harness}.items():
             (self.root / name).write_text(text)
             (self.root / name).chmod(0o755)
-        for name, text in zip(("list", "list--conformance"), LISTINGS):
+        for name, text in zip(("list", "list--conformance"), LISTINGS, strict=False):
             (self.root / "tests/real" / name).write_text(text)
         (self.root / ".gitignore").write_text("target\n")
         self.git("init")

@@ -1,6 +1,6 @@
 module baoctl/ci/tools
 
-go 1.26
+go 1.27
 
 tool (
 	github.com/rhysd/actionlint/cmd/actionlint

@@ -1,7 +1,5 @@
 """Reports the time and memory of fleet commands. It fails on a wrong result, but not on a slow one."""
 
-from __future__ import annotations
-
 import argparse
 import heapq
 import json

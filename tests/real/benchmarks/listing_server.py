@@ -4,8 +4,6 @@ The objects in `data` are those of tests/it/fixtures/operator/at-rest-2.6.2, con
 standard library cannot read YAML.
 """
 
-from __future__ import annotations
-
 import json
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path

@@ -4,8 +4,6 @@ Linux counts the memory of the spawning process toward a child's peak RSS. This 
 small launcher, which spawns the command and reports its resource usage.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import sys

@@ -1,7 +1,5 @@
 """What administrators and infrastructure do to a cluster."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import shutil
@@ -133,7 +131,7 @@ def _erase(world: World, servers: list[int]) -> None:
 def _restore_volumes(world: World, servers: list[int]) -> None:
     with _stopped(world, servers) as volumes:
         world.rolled_back.update(servers)
-        for ordinal, volume in zip(servers, volumes):
+        for ordinal, volume in zip(servers, volumes, strict=False):
             for name in DATABASE_FILES:
                 # Writing into the existing file keeps its owner.
                 with open(world.volume_backups / str(ordinal) / name, "rb") as old, open(volume / name, "r+b") as file:

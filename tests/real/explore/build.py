@@ -1,7 +1,5 @@
 """Sets up the cluster of an episode with its clients, and removes it afterwards."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import time

@@ -1,7 +1,5 @@
 """The changes that a user makes to the Helm values."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any, NamedTuple
 

@@ -1,7 +1,5 @@
 """What the servers themselves show. Nothing here uses baoctl's output or its rules."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import time

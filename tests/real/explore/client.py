@@ -1,7 +1,5 @@
 """An application that writes secrets and revokes tokens through the cluster's Services."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import itertools

@@ -1,7 +1,5 @@
 """Runs baoctl as the episode's user, under the checks that apply to every command."""
 
-from __future__ import annotations
-
 import copy
 import json
 import re

@@ -1,7 +1,5 @@
 """Shows that the explorer can fail, by giving it scripts that misbehave in place of baoctl."""
 
-from __future__ import annotations
-
 import re
 from functools import partial
 from pathlib import Path

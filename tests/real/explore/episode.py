@@ -1,7 +1,5 @@
 """An episode: one cluster and the actions on it. A replay file holds one."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import asdict, dataclass, fields, replace
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Draws an episode from a seed."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 

@@ -1,7 +1,5 @@
 """What the user wants from a command. A goal comes from the command line, never from baoctl's result."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Collection
 from functools import partial
 from pathlib import Path

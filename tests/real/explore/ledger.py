@@ -1,7 +1,5 @@
 """The changes that the servers have acknowledged, and which of them must still be in effect."""
 
-from __future__ import annotations
-
 import contextlib
 import gzip
 import re

@@ -1,7 +1,5 @@
 """Plays episodes as scenarios of the real stack."""
 
-from __future__ import annotations
-
 import json
 import os
 import time

@@ -1,7 +1,5 @@
 """Tests a refusal by making the change without baoctl."""
 
-from __future__ import annotations
-
 import json
 
 from scenarios.base import image_of

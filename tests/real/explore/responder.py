@@ -1,7 +1,5 @@
 """An on-call engineer who runs `status`, and does only what baoctl prints."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

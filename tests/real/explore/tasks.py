@@ -1,7 +1,5 @@
 """The actions that a user performs with baoctl, and expects to succeed."""
 
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Callable

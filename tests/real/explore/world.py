@@ -1,7 +1,5 @@
 """The cluster of an episode, what its user intends it to be, and what is wrong outside it."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import shutil

@@ -1,7 +1,5 @@
 """The figures of `tests/real/run --bench`. They depend on the machine, so a missed target never fails a run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from statistics import median

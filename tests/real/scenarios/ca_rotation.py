@@ -1,7 +1,5 @@
 """The servers' CA is rotated during an upgrade. Each server gets its new certificate when it restarts."""
 
-from __future__ import annotations
-
 import ssl
 import time
 

@@ -1,7 +1,5 @@
 """Steps shared by the scenarios that install the chart with particular values."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Any
 

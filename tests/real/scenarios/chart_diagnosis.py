@@ -1,7 +1,5 @@
 """Chart releases that baoctl cannot use as requested, and for which it must report the real reason."""
 
-from __future__ import annotations
-
 import re
 
 from stack.scenarios_run import Context

@@ -1,7 +1,5 @@
 """Compares the imitation of the Helm chart with the real chart."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 from typing import Any
 

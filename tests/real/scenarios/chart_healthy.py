@@ -1,7 +1,5 @@
 """Healthy chart clusters with non-default values, which baoctl must upgrade."""
 
-from __future__ import annotations
-
 import shlex
 
 from stack.scenarios_run import Context

@@ -1,7 +1,5 @@
 """A user who is logged in with kubectl and bao upgrades a chart cluster with one command."""
 
-from __future__ import annotations
-
 import subprocess
 import tempfile
 from pathlib import Path

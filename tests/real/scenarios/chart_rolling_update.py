@@ -1,7 +1,5 @@
 """Chart clusters that use the `RollingUpdate` strategy."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor

@@ -1,7 +1,5 @@
 """Chart upgrades that would lose data or cause an outage, and that baoctl must refuse or halt."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import subprocess

@@ -1,8 +1,7 @@
 """Upgrades between OpenBao versions that the other scenarios do not use."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
+from itertools import pairwise
 
 from stack import servers, wheels
 from stack.errors import NotAvailable
@@ -25,7 +24,7 @@ def _through(ctx: Context, versions: Sequence[str]) -> Entry:
     """Upgrade one cluster under write load from each version to the next."""
     cluster = installed(ctx, versions[0], versions[1])
     runs = []
-    for old, new in zip(versions, versions[1:]):
+    for old, new in pairwise(versions):
         ctx.say(f"  upgrading from {old} to {new}")
         ctx.stack.ensure_images(image_of(new))
         cluster.helm_upgrade(image_of(new))

@@ -1,7 +1,5 @@
 """Only a change that was checked reaches a server. Each refusal has default flags and the printed Role."""
 
-from __future__ import annotations
-
 import time
 from dataclasses import replace
 from typing import Any

@@ -1,7 +1,5 @@
 """Chart clusters with other listeners, votes, keys and autopilot settings than the default ones."""
 
-from __future__ import annotations
-
 import json
 from functools import partial
 

@@ -1,7 +1,5 @@
 """The command of baoctl's chart meets a server that does not serve. Its cure passes the usual checks and gates."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any

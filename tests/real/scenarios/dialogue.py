@@ -1,7 +1,5 @@
 """A user who reads baoctl's questions on a terminal, and answers them."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Mapping

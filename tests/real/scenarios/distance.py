@@ -1,7 +1,5 @@
 """Times each command beside the same job by hand, near the API server and 100 ms from it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

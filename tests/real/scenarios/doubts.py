@@ -1,7 +1,5 @@
 """A doubt stops each command with default flags and the printed Role. After each refusal, a good change passes."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from dataclasses import replace

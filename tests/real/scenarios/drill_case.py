@@ -3,8 +3,6 @@
 Once it has broken the cluster, a drill supplies only choices, unseal keys and fixes outside the cluster.
 """
 
-from __future__ import annotations
-
 import os
 import subprocess
 import time

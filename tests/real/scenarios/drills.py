@@ -1,7 +1,5 @@
 """Drills in which the data of a chart cluster is damaged, missing or different between servers."""
 
-from __future__ import annotations
-
 from fixture.key_holder import KeyHolder
 from fixture.node_faults import ResizableVolume
 from fixture.waiting import until

@@ -1,7 +1,5 @@
 """Drills in which the data is intact, but the seal, a certificate, an address or the version is wrong."""
 
-from __future__ import annotations
-
 from fixture.outages import delete_all_pods, serve_expired_certificate
 from fixture.transit import key_service_down, transit_seal
 from stack.scenarios_run import Context

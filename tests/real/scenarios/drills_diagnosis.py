@@ -1,7 +1,5 @@
 """Drills in which `status` must name a cause, or print a command that the cluster then accepts."""
 
-from __future__ import annotations
-
 import json
 import re
 from dataclasses import replace

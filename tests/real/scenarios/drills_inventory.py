@@ -1,7 +1,5 @@
 """Drills with voters and volumes that the current StatefulSet does not show."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import shutil
@@ -170,7 +168,7 @@ def _restore_older_backups(case: Case) -> None:
     _write_keys(case, (f"newer-{number}" for number in range(80)))
     until(cluster.caught_up, 20, "the standbys catch up")
     _scale(case, 0)
-    for directory, backup in zip(directories, backups):
+    for directory, backup in zip(directories, backups, strict=False):
         for name in ("vault.db", "raft/raft.db"):
             shutil.copyfile(backup / name, directory / name)
         shutil.rmtree(backup)

@@ -1,7 +1,5 @@
 """Drills in which a standalone server must end on Raft with its data."""
 
-from __future__ import annotations
-
 import secrets
 import shlex
 from concurrent.futures import ThreadPoolExecutor

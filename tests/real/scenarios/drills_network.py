@@ -1,7 +1,5 @@
 """Drills in which nodes or connections fall silent."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from functools import partial

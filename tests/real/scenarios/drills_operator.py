@@ -1,7 +1,5 @@
 """Drills on the operator's stand-in, with its admission lock and its default login."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """A drill in which servers on PostgreSQL are upgraded with the steps that `status` prints."""
 
-from __future__ import annotations
-
 import secrets
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """Drills in which Raft's own configuration or log is wrong, or a pending change is in the way of a repair."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import replace
 from functools import partial

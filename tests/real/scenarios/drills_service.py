@@ -1,7 +1,5 @@
 """Drills in which clients lose service, or soon will, although the data is intact."""
 
-from __future__ import annotations
-
 import json
 
 from fixture import Writer, names

@@ -1,7 +1,5 @@
 """Drills in which nodes or volumes fail."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import threading

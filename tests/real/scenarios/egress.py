@@ -1,7 +1,5 @@
 """The chart's NetworkPolicy blocks the servers, but not the trial's pod."""
 
-from __future__ import annotations
-
 from fixture.audit_collector import AuditCollector
 from fixture.chart_values import PLUGIN_DIRECTORY
 from fixture.cloud import Cloud

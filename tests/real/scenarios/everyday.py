@@ -1,7 +1,5 @@
 """Ordinary commits go through both jobs of the example pipeline, with its own commands and Roles."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

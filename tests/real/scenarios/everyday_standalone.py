@@ -1,7 +1,5 @@
 """Ordinary commits to the chart's default server, which has file storage."""
 
-from __future__ import annotations
-
 import re
 import shlex
 from dataclasses import replace

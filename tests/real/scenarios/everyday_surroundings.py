@@ -1,7 +1,5 @@
 """The example pipeline beside what surrounds a release: certificates, Secrets, Reloader and the snapshot agent."""
 
-from __future__ import annotations
-
 import shlex
 from dataclasses import replace
 from functools import partial

@@ -1,7 +1,5 @@
 """Runs the separate commands of docs/guides/helm-chart.md in a terminal, on a release without TLS or auto-unseal."""
 
-from __future__ import annotations
-
 import shlex
 import stat
 import tempfile

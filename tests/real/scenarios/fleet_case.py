@@ -1,7 +1,5 @@
 """The three clusters of the fleet scenarios, their fleet file, and the checks that both scenarios share."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -113,7 +111,7 @@ def upgraded_under_load(ctx: Context, fleet: Fleet) -> Iterator[None]:
             at_rest(ctx, before, TO)
         _check_chart(ctx, fleet.chart, chart_pods)
     fleet.writes = [writer.report for writer in writers]
-    for cluster, report in zip(fleet.clusters, fleet.writes):
+    for cluster, report in zip(fleet.clusters, fleet.writes, strict=False):
         check(report["acknowledged"], f"{cluster.namespace} acknowledged no write")
         check(not report["lost"], f"{cluster.namespace} lost these acknowledged writes: {report['lost_numbers']}")
     problems = [text for operator in operators for text in (*operator.conflicts, *operator.hazards)]

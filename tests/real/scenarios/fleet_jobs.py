@@ -1,7 +1,5 @@
 """The Jobs that `baoctl fleet manifests` prints upgrade three clusters in two waves."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress

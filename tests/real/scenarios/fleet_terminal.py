@@ -1,7 +1,5 @@
 """`baoctl status -A` lists three clusters, and `baoctl fleet upgrade` upgrades them in two waves."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from stack.scenarios_run import Context
@@ -35,7 +33,7 @@ def upgraded(ctx: Context) -> dict[str, Any]:
         run = Baoctl(ctx, "fleet", "upgrade", file, "--yes", "--snapshot-dir", snapshots, output="json")
         reports = run.finish(expect=exit_code, seconds=360).result["clusters"]
         found = [(report["cluster"]["namespace"], report["state"]) for report in reports]
-        expected = [(cluster.namespace, state) for cluster, state in zip(fleet.clusters, states)]
+        expected = [(cluster.namespace, state) for cluster, state in zip(fleet.clusters, states, strict=False)]
         check(found == expected, f"expected {expected}, found {found}")
         ctx.say(f"  exit code {exit_code} after {run.seconds} s: {', '.join(states)}")
         return reports

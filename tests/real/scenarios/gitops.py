@@ -1,7 +1,5 @@
 """baoctl's chart, set up with the manual's commands. Only exit codes, termination messages and `status` are read."""
 
-from __future__ import annotations
-
 import itertools
 import json
 import os

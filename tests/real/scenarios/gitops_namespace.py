@@ -1,7 +1,5 @@
 """baoctl's chart in a namespace that has rules. `status` names the cause of each failure."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

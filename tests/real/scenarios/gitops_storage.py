@@ -1,7 +1,5 @@
 """baoctl's chart keeps chart 0.30 away from a server with `file` storage, and lets its migration through."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

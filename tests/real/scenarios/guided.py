@@ -1,7 +1,5 @@
 """`baoctl upgrade` without a subcommand. The user supplies only answers, tokens, keys and edits to the values."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

@@ -1,7 +1,5 @@
 """The cluster tells who has run what, to a machine that ran none of it."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from typing import Any

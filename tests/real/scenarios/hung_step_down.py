@@ -1,7 +1,5 @@
 """Outages that the run's own step-down causes, and that the run ends itself."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from stack.scenarios_run import Context

@@ -1,7 +1,5 @@
 """examples/job.yaml upgrades a cluster from inside it."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from typing import Any

@@ -1,7 +1,5 @@
 """Upgrades beside the stand-in for operator 0.6 and 0.7, under its admission policies."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager

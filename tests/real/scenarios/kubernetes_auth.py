@@ -1,7 +1,5 @@
 """Lets baoctl log in with Kubernetes auth."""
 
-from __future__ import annotations
-
 from fixture.chart import ChartCluster
 from stack.network import API_SERVICE_IP
 from stack.scenarios_run import Context

@@ -1,7 +1,5 @@
 """An upgrade and a restore of 2 GB, with the default timeouts of baoctl and of the server."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 

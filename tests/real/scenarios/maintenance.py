@@ -1,7 +1,5 @@
 """Planned maintenance under write load: nodes, scaling and auto-unseal."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import secrets

@@ -1,7 +1,5 @@
 """A user who runs the commands of docs/guides/maintenance.md, and those that baoctl prints."""
 
-from __future__ import annotations
-
 import contextlib
 import shlex
 import time
@@ -55,7 +53,7 @@ def steps_of(result: Document, check_id: str) -> list[Command]:
 def check_order(found: list[Command], *expected: str) -> None:
     """Check that each command has the words of the corresponding text. `status` may appear anywhere."""
     found = [it for it in found if "status" not in it]
-    matches = all(set(words.split()) <= set(command) for command, words in zip(found, expected))
+    matches = all(set(words.split()) <= set(command) for command, words in zip(found, expected, strict=False))
     check(matches and len(found) == len(expected), f"the commands are {found}, not {expected}")
 
 

@@ -1,7 +1,5 @@
 """Records the terminal output that the manual shows, and runs its recipe for a snapshot in an S3 bucket."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import shlex

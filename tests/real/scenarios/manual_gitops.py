@@ -1,7 +1,5 @@
 """A user of baoctl's chart follows the manual, with one server that has a Shamir seal."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil

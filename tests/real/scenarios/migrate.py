@@ -1,7 +1,5 @@
 """Migrations to Raft that are killed, cancelled or undone."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 

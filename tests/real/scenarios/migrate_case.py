@@ -1,7 +1,5 @@
 """Steps shared by the scenarios of `baoctl migrate`."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import shlex

@@ -1,7 +1,5 @@
 """The benchmark of `baoctl migrate` against the bare manual steps."""
 
-from __future__ import annotations
-
 import contextlib
 import secrets
 import shutil

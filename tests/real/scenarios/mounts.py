@@ -1,7 +1,5 @@
 """Mounts and namespaces that work on the old version, and must not silently stop working on the new one."""
 
-from __future__ import annotations
-
 import json
 
 from fixture.chart import ChartCluster

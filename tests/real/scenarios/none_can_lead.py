@@ -1,7 +1,5 @@
 """The outage in which the new version has led unobserved, and every pod runs the old version again."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Take-overs, declared upgrades and a repair beside the real operator (--operator)."""
 
-from __future__ import annotations
-
 import contextlib
 import tarfile
 import time

@@ -1,13 +1,12 @@
 """The usual upgrades of an operator cluster. Each runs beside the real operator."""
 
-from __future__ import annotations
-
 import contextlib
 import shlex
 import threading
 import time
 from collections.abc import Iterator
 from functools import partial
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from fixture.cluster import OpenBaoCluster
@@ -86,7 +85,7 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
     completed = completed[: completed.index(max(completed)) + 1]
     check(completed == sorted(completed), f"the number of completed pods fell: {completed}")
     wrong_for = 0.0
-    for (start, reported), (end, _) in zip(history, history[1:]):
+    for (start, reported), (end, _) in pairwise(history):
         wrong_for = wrong_for + end - start if reported.has_run and not reported.shows_upgrade else 0.0
         check(wrong_for <= _RESTORE_SECONDS, f"for {wrong_for:.1f} s until second {end:.1f}, the status was {reported}")
 

@@ -1,7 +1,5 @@
 """The upgrade role of operator 0.7, whose tokens lack the `default` policy."""
 
-from __future__ import annotations
-
 import subprocess
 import time
 from typing import Any

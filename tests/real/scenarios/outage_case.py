@@ -1,7 +1,5 @@
 """Steps shared by the scenarios in which a pod restarts into a bad commit."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Commands that users paste into a shell: the printed unseal command, and the manual's pipeline commands."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 import time

@@ -1,7 +1,5 @@
 """A ServiceAccount that has exactly the permissions that `baoctl rbac` prints."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import contextmanager

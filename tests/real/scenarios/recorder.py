@@ -1,7 +1,5 @@
 """Records the terminal output that the manual shows."""
 
-from __future__ import annotations
-
 import contextlib
 import gzip
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """`baoctl restore --reinitialize` into a new release, and with faults."""
 
-from __future__ import annotations
-
 from contextlib import nullcontext
 from functools import partial
 from typing import Any

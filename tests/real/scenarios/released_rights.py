@@ -1,7 +1,5 @@
 """The Roles and OpenBao policies of earlier releases still finish an upgrade."""
 
-from __future__ import annotations
-
 from functools import partial
 from pathlib import Path
 

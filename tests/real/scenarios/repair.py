@@ -1,7 +1,5 @@
 """`baoctl repair member` and `baoctl repair quorum`."""
 
-from __future__ import annotations
-
 from functools import partial
 
 from fixture import Writer

@@ -1,7 +1,5 @@
 """Runs the advice about credentials and read replicas that repairs print."""
 
-from __future__ import annotations
-
 import json
 import shlex
 

@@ -1,7 +1,5 @@
 """Steps shared by the scenarios of `baoctl repair` and `baoctl restore`."""
 
-from __future__ import annotations
-
 import base64
 import json
 import os

@@ -1,7 +1,5 @@
 """`baoctl repair` with a partition, a second failure or an incomplete `retry_join`."""
 
-from __future__ import annotations
-
 from fixture.key_holder import KeyHolder
 from fixture.node_faults import partitioned
 from fixture.waiting import until

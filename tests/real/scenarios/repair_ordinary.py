@@ -1,7 +1,5 @@
 """Repairs of clusters with a short certificate name, an edited template, or a deleted claim."""
 
-from __future__ import annotations
-
 import json
 import secrets
 from pathlib import Path

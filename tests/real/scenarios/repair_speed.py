@@ -1,11 +1,10 @@
 """Benchmarks of `repair quorum` and `restore` against the bare manual steps, which protect nothing."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
 
 from fixture import Writer
 from fixture.chart import ChartCluster
@@ -31,7 +30,7 @@ def _longest_silence(run: Baoctl) -> float:
         time.sleep(0.05)
     times.append(time.monotonic())
     run.finish(seconds=1)
-    return float(round(max(late - early for early, late in zip(times, times[1:])), 1))
+    return float(round(max(late - early for early, late in pairwise(times)), 1))
 
 
 def _empty(case: Case, ordinals: list[int]) -> None:

@@ -1,7 +1,5 @@
 """A server is stopped only if Kubernetes can create and schedule its new pod."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import time

@@ -1,7 +1,5 @@
 """Saving a snapshot, and restoring one by the printed steps."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from fixture import build, names

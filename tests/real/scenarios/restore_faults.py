@@ -1,9 +1,7 @@
 """`baoctl restore` into running servers, with faults and with changes during an interruption."""
 
-from __future__ import annotations
-
 import json
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from typing import Any
 
 from fixture import chart_release
@@ -133,7 +131,7 @@ def rotated_key(ctx: Context) -> Entry:
     """The backup has the cluster's ID and key term but another Raft TLS key, which servers do not reload."""
     case, cluster = self_joining(ctx, OLD, extra_config="raw_storage_endpoint = true")
     aged = _keyring(cluster)
-    aged["keys"][0]["created_time"] = (datetime.now(timezone.utc) - timedelta(hours=25)).isoformat()
+    aged["keys"][0]["created_time"] = (datetime.now(UTC) - timedelta(hours=25)).isoformat()
     cluster.admin("PUT", _KEYRING, {"value": json.dumps(aged)})
     case.store(_TEXT)
     file = case.save("yesterday.snap")

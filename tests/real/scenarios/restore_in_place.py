@@ -1,7 +1,5 @@
 """`baoctl restore`."""
 
-from __future__ import annotations
-
 import secrets
 import shutil
 import subprocess

@@ -4,8 +4,6 @@ If such a server rejoined the others, it would look healthy and lack writes. Eac
 it the leader, and reading the last write from every server.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """A pod restarts into a bad commit, and the example pipeline applies the revert."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import secrets

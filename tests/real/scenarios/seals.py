@@ -1,7 +1,5 @@
 """Upgrades of chart clusters with a KMS seal or plugins, led by what baoctl prints."""
 
-from __future__ import annotations
-
 import json
 import signal
 import time

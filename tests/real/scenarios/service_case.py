@@ -1,7 +1,5 @@
 """Steps shared by the drills that judge a cluster as its clients do."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

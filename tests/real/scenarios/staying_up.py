@@ -1,7 +1,5 @@
 """A run halts at the first new pod that would not stay up."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """The Job of --step-down-via job: its permissions, and an image that it cannot pull."""
 
-from __future__ import annotations
-
 import signal
 from typing import Any
 

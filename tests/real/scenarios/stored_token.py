@@ -1,7 +1,5 @@
 """The token of `bao login` upgrades its own cluster, and reaches no other."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import ssl

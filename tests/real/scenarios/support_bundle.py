@@ -1,7 +1,5 @@
 """`baoctl support-bundle` on real clusters."""
 
-from __future__ import annotations
-
 import json
 import tarfile
 

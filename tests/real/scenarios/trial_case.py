@@ -1,7 +1,5 @@
 """Steps shared by the scenarios of the trial on a throwaway server."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Iterator, Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """A failed trial refuses an upgrade only if a real server would fail too."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from fixture.chart_values import PLUGIN_DIRECTORY

@@ -1,7 +1,5 @@
 """Bad changes that the trial or the comparison of audit stanzas refuses."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

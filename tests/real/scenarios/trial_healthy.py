@@ -1,7 +1,5 @@
 """Trials of good changes: they pass or only warn, and affect nothing else."""
 
-from __future__ import annotations
-
 import base64
 import os
 import secrets

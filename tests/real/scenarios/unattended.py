@@ -1,7 +1,5 @@
 """baoctl's chart stops no server on a guess. After each refusal, a good commit is applied without a further flag."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import secrets

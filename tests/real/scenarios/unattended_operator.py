@@ -1,7 +1,5 @@
 """The pause and the unattended upgrade of each sync. Each scenario runs beside the real operator."""
 
-from __future__ import annotations
-
 import shlex
 
 from fixture.cluster import OpenBaoCluster

@@ -1,7 +1,5 @@
 """Unhealthy clusters, for which status, preflight and a run must report the same cause."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 

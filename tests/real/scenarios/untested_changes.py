@@ -1,7 +1,5 @@
 """baoctl shows what changes, and what no trial covers, before it stops a server."""
 
-from __future__ import annotations
-
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, Stage, built, check, entry, image_of, upgrade, watched

@@ -1,7 +1,5 @@
 """Twenty changes that people really commit. The example pipeline applies each with its default flags."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import replace
 from functools import partial

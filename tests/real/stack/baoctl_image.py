@@ -1,7 +1,5 @@
 """baoctl's container image: the release's, or one that is assembled from the Containerfile without a builder."""
 
-from __future__ import annotations
-
 import io
 import json
 import os

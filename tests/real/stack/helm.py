@@ -1,7 +1,5 @@
 """The chart checkout that --chart names, and the helm binary that installs it."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import re

@@ -1,7 +1,5 @@
 """The prebuilt openbao-operator that --operator names, and its container images."""
 
-from __future__ import annotations
-
 import os
 from dataclasses import dataclass
 from pathlib import Path

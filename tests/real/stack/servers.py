@@ -1,7 +1,5 @@
 """The prebuilt OpenBao servers that --servers names."""
 
-from __future__ import annotations
-
 import hashlib
 import os
 import re

@@ -1,7 +1,5 @@
 """Worker nodes. Each has its own namespaces, containerd, kubelet and kube-proxy, and a link to the bridge."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal

@@ -1,6 +1,6 @@
 module baoctl.invalid/real/containerd
 
-go 1.26.6
+go 1.27
 
 tool (
 	github.com/containerd/containerd/v2/cmd/containerd

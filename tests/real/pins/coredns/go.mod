@@ -1,6 +1,6 @@
 module baoctl.invalid/real/coredns
 
-go 1.26.0
+go 1.27
 
 tool github.com/coredns/coredns
 

@@ -1,6 +1,6 @@
 module baoctl.invalid/real/etcd
 
-go 1.26.0
+go 1.27
 
 tool go.etcd.io/etcd/server/v3
 

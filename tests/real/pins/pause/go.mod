@@ -1,3 +1,3 @@
 module baoctl.invalid/real/pause
 
-go 1.26
+go 1.27

@@ -1,7 +1,5 @@
 """The node count, the translation of NetworkPolicies, and the relay."""
 
-from __future__ import annotations
-
 import os
 import socket
 import unittest
