@@ -12,7 +12,7 @@ permissions:
 
 env:
   # The version that test.yaml installs.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   test:

@@ -22,12 +22,12 @@ jobs:
       - name: Install Rust
         # A newer clippy can have new lints.
         run: |
-          rustup toolchain install 1.95.0 --profile default
-          rustup default 1.95.0
+          rustup toolchain install 1.100.1 --profile default
+          rustup default 1.100.1
       - name: Test
         env:
           # The runner's Go downloads this version.
-          GOTOOLCHAIN: go1.26.8
+          GOTOOLCHAIN: go1.27.5
         # The real clusters need root.
         run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run
 

@@ -116,7 +116,7 @@ fn other_name(certificate: &ParsedCertificate<'_>, name: &str, mismatch: &Error)
 #[cfg(test)]
 mod tests {
     use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
-    use rustls::crypto::ring;
+    use rustls::crypto::aws_lc_rs;
 
     use super::*;
 
@@ -130,7 +130,7 @@ mod tests {
         PodNameVerifier {
             trust: Trust::from_pem(bundle.as_bytes()).expect("a bundle"),
             is_exact: false,
-            algorithms: ring::default_provider().signature_verification_algorithms,
+            algorithms: aws_lc_rs::default_provider().signature_verification_algorithms,
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::{cell::RefCell, sync::Arc};
 
-use rustls::{ClientConfig, crypto::ring, sign::CertifiedKey, version};
+use rustls::{ClientConfig, crypto::aws_lc_rs, sign::CertifiedKey, version};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
 
 use crate::{
@@ -52,10 +52,7 @@ pub enum NoIdentity {
     #[error("cannot parse the key: expected an unencrypted PEM key")]
     Key,
     /// The TLS library cannot sign with the key.
-    #[error(
-        "the key must be P-256, P-384, Ed25519 or RSA with 2048 to 4096 bits; P-521 is not \
-         supported"
-    )]
+    #[error("the key must be ML-DSA, P-256, P-384, P-521, Ed25519 or RSA with 2048 to 8192 bits")]
     Algorithm,
 }
 
@@ -73,13 +70,13 @@ impl Identity {
             return Err(NoIdentity::Certificate);
         }
         let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| NoIdentity::Key)?;
-        ring::sign::any_supported_type(&key).map_err(|_| NoIdentity::Algorithm)?;
+        aws_lc_rs::sign::any_supported_type(&key).map_err(|_| NoIdentity::Algorithm)?;
         Ok(Self { chain, key })
     }
 
     /// Converts the identity for rustls. Returns `None` if the key does not match the certificate.
     pub(crate) fn into_certified_key(self) -> Option<Arc<CertifiedKey>> {
-        let key = CertifiedKey::from_der(self.chain, self.key, &ring::default_provider());
+        let key = CertifiedKey::from_der(self.chain, self.key, &aws_lc_rs::default_provider());
         key.ok().map(Arc::new)
     }
 }
@@ -138,7 +135,9 @@ impl Security {
             return Ok(None);
         };
         let unusable = |error: rustls::Error| PortError::other(error.to_string());
-        let provider = ring::default_provider();
+        let mut provider = aws_lc_rs::default_provider();
+        // A listener can allow only a key exchange that rustls does not offer by default.
+        provider.kx_groups = aws_lc_rs::ALL_KX_GROUPS.to_vec();
         let algorithms = provider.signature_verification_algorithms;
         let config = ClientConfig::builder_with_provider(Arc::new(provider))
             .with_protocol_versions(&[&version::TLS13, &version::TLS12])

@@ -713,9 +713,9 @@ fn no_tls(error: &io::Error) -> PortError {
         // List all possible causes, because the server sends the same alert for each.
         Some(rustls::Error::AlertReceived(AlertDescription::HandshakeFailure)) => {
             PortError::Other(ConnectionFailure::HandshakeRefused.because(format!(
-                "{}: baoctl does not support post-quantum key exchange (add X25519 to the \
-                 listener's tls_key_exchange_preferences), ML-DSA or P-521 certificates, or CBC \
-                 cipher suites; the server's log shows which applies",
+                "{}: baoctl does not support the key exchange CurveP521 (add X25519 to the \
+                 listener's tls_key_exchange_preferences), or CBC cipher suites; the server's log \
+                 shows which applies",
                 ConnectionFailure::HandshakeRefused
             )))
         }
@@ -755,29 +755,26 @@ fn refused(error: &io::Error) -> Option<&rustls::Error> {
 
 #[cfg(test)]
 mod tests {
-    use rustls::{client::danger::ServerCertVerifier as _, crypto::ring};
+    use rustls::{client::danger::ServerCertVerifier as _, crypto::aws_lc_rs};
     use rustls_pki_types::{UnixTime, pem::PemObject as _};
 
     use super::*;
     use crate::bao::{pod_names::PodNameVerifier, trust::Trust};
 
     #[test]
-    fn a_p521_authority_is_named_as_the_cause() {
+    fn a_p521_authority_is_accepted() {
         let pem = include_str!("../../tests/it/fixtures/p521-ca-and-server.pem");
         let (authority, server) = pem.split_at(pem.rfind("-----BEGIN").expect("two certificates"));
         let verifier = PodNameVerifier {
             trust: Trust::from_pem(authority.as_bytes()).expect("a CA"),
             is_exact: true,
-            algorithms: ring::default_provider().signature_verification_algorithms,
+            algorithms: aws_lc_rs::default_provider().signature_verification_algorithms,
         };
         let server = CertificateDer::from_pem_slice(server.as_bytes()).expect("a certificate");
         let name = ServerName::try_from("bao").expect("a name");
         let in_2030 = UnixTime::since_unix_epoch(Duration::from_secs(1_900_000_000));
-        let error = verifier
-            .verify_server_cert(&server, &[], &name, &[], in_2030)
-            .expect_err("P-521");
-        let message = no_tls(&io::Error::other(error)).to_string();
-        assert!(message.contains("not P-521"), "{message}");
+        let result = verifier.verify_server_cert(&server, &[], &name, &[], in_2030);
+        assert_eq!(result.map(drop), Ok(()));
     }
 
     #[test]
@@ -797,11 +794,11 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_handshake_names_the_post_quantum_settings() {
+    fn a_refused_handshake_names_the_possible_causes() {
         let alert = rustls::Error::AlertReceived(AlertDescription::HandshakeFailure);
         let error = no_tls(&io::Error::other(alert));
         let message = clean(&error.to_string());
-        for cause in ["tls_key_exchange_preferences", "ML-DSA", "which applies"] {
+        for cause in ["tls_key_exchange_preferences", "CBC", "which applies"] {
             assert!(message.contains(cause), "{message}");
         }
         let failure = error.cause().connection_failure();

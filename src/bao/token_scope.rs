@@ -14,7 +14,7 @@ use std::cell::{Cell, RefCell};
 
 use futures::future::{LocalBoxFuture, Shared};
 use http::Request;
-use rustls::{client::verify_server_name, crypto::ring};
+use rustls::{client::verify_server_name, crypto::aws_lc_rs};
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use secrecy::{ExposeSecret as _, SecretString};
 
@@ -276,7 +276,7 @@ impl RequiredCertificate {
         let (own, intermediates) = chain
             .split_first()
             .ok_or_else(|| format!("the server does not use TLS, so it does not have {self}"))?;
-        let algorithms = ring::default_provider().signature_verification_algorithms;
+        let algorithms = aws_lc_rs::default_provider().signature_verification_algorithms;
         let verified = self
             .trust
             .verify_chain(own, intermediates, UnixTime::now(), algorithms);

@@ -94,7 +94,7 @@ impl Connection {
     ) -> Result<Self, ConnectError> {
         // This is the only crypto provider in the process. An error means that it is already
         // installed.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         if target.user.is_none() && !target.groups.is_empty() {
             return Err(ConnectError::GroupsWithoutUser);
         }

@@ -93,7 +93,7 @@ fn options(text: &str) -> Options {
     // Keep values such as `no` or `007` as text. `conform` converts them if the field is a boolean.
     options.strict_booleans = true;
     options.leading_zero_numbers_as_strings = true;
-    options.underscored_numbers_as_strings = true;
+    options.allow_numeric_underscores = false;
     options.non_finite_float_policy = NonFiniteFloatPolicy::AsString;
     options.with_snippet = false;
     options

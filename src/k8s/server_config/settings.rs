@@ -350,10 +350,7 @@ fn demands(body: &Body) -> Vec<Demand> {
     let exchanges = body
         .get("tls_key_exchange_preferences")
         .and_then(Value::as_array);
-    let is_unsupported = |it: &Value| {
-        let name = it.as_str().unwrap_or_default().to_uppercase();
-        name.contains("MLKEM") || name.contains("521")
-    };
+    let is_unsupported = |it: &Value| it.as_str().is_some_and(|name| name.contains("521"));
     let all = [
         (
             Demand::KeyExchange,

@@ -43,7 +43,7 @@ impl ConnectionFailure {
             Self::InvalidCertificate => "the server's certificate failed verification",
             Self::ExpiredCertificate => "the server's certificate has expired",
             Self::UnsupportedAlgorithm => {
-                "baoctl supports P-256, P-384, Ed25519 and RSA keys, but not P-521 or ML-DSA"
+                "baoctl supports ML-DSA, P-256, P-384, P-521, Ed25519 and RSA keys"
             }
             Self::HandshakeRefused => "the server refused the TLS handshake",
             Self::TlsRequired => "the server requires TLS, but baoctl expected plain HTTP",

@@ -11,7 +11,7 @@ use std::{
 
 use baoctl::sim::kubernetes::{Key, Kind};
 use k8s_openapi::ByteString;
-use rustls::{RootCertStore, ServerConfig, crypto::ring, server::WebPkiClientVerifier};
+use rustls::{RootCertStore, ServerConfig, crypto::aws_lc_rs, server::WebPkiClientVerifier};
 use serde_json::json;
 
 use crate::support::{
@@ -135,7 +135,7 @@ fn a_required_client_certificate_is_not_retried() {
     let (tls, ca) = mock_api::tls();
     let mut roots = RootCertStore::empty();
     roots.add(authority().der().clone()).expect("a root");
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(aws_lc_rs::default_provider());
     let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
     let tls = ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()

@@ -175,10 +175,10 @@ fn an_unusable_client_key_is_reported_with_the_cause() {
     let [cert, _] = identity(&authority());
     let [_, other_key] = identity(&authority());
     api.write("cert", cert);
-    let curve = [0xa0, 7, 6, 5, 0x2b, 0x81, 4, 0, 0x23];
-    let p521 = [&[0x30, 0x50, 2, 1, 1, 4, 0x42][..], &[1; 66], &curve].concat();
+    let curve = [0xa0, 7, 6, 5, 0x2b, 0x81, 4, 0, 0x21];
+    let p224 = [&[0x30, 0x2a, 2, 1, 1, 4, 0x1c][..], &[1; 28], &curve].concat();
     for (key, message) in [
-        (pem("EC PRIVATE KEY", &p521), "uses the P-521 curve"),
+        (pem("EC PRIVATE KEY", &p224), "has a type or size"),
         (
             pem("ENCRYPTED PRIVATE KEY", b"x"),
             "not an unencrypted PEM key",

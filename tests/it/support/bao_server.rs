@@ -83,7 +83,7 @@ impl Server {
         params.not_after = rcgen::date_time_ymd(2051, 2, 3);
         let certificate = params.signed_by(&key, &authority).expect("a certificate");
         let key = PrivateKeyDer::try_from(key.serialize_der()).expect("a key");
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = Arc::new(rustls::crypto::aws_lc_rs::default_provider());
         let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
             .expect("versions");

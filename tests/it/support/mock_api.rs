@@ -12,7 +12,7 @@ use rustls::{
     DigitallySignedStruct, DistinguishedName, Error, ServerConfig, ServerConnection,
     SignatureScheme, StreamOwned,
     client::danger::HandshakeSignatureValid,
-    crypto::ring,
+    crypto::aws_lc_rs,
     server::danger::{ClientCertVerified, ClientCertVerifier},
 };
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -117,7 +117,7 @@ pub(crate) fn tls() -> (Arc<ServerConfig>, String) {
     params.distinguished_name = rcgen::DistinguishedName::new();
     let certificate = params.signed_by(&key, &authority).expect("a certificate");
     let key = PrivateKeyDer::try_from(key.serialize_der()).expect("a key");
-    let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+    let config = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
         .with_safe_default_protocol_versions()
         .expect("versions")
         .with_client_cert_verifier(Arc::new(AnyClient))

@@ -306,9 +306,10 @@ fn only_the_first_pod_waits_for_a_liveness_command() {
 #[test]
 fn a_key_exchange_that_baoctl_lacks_is_refused_in_a_version_that_applies_it() {
     for (tag, names, is_refused) in [
-        ("2.7.2", r#""X25519MLKEM768", "MLKEM1024""#, true),
-        ("2.7.2", r#""X25519MLKEM768", "X25519""#, false),
-        ("2.6.3", r#""X25519MLKEM768""#, false),
+        ("2.7.2", r#""CurveP521""#, true),
+        ("2.7.2", r#""CurveP521", "X25519""#, false),
+        ("2.7.2", r#""X25519MLKEM768", "MLKEM1024""#, false),
+        ("2.6.3", r#""CurveP521""#, false),
     ] {
         let mut cluster = pipeline(3, "");
         set_tag(&cluster, tag);

@@ -4,13 +4,10 @@ use std::sync::Arc;
 
 use http::HeaderValue;
 use jiff::Timestamp;
-use rustls::{InconsistentKeys, crypto::ring, sign::CertifiedKey};
+use rustls::{InconsistentKeys, crypto::aws_lc_rs, sign::CertifiedKey};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject as _};
 
 use crate::input::trim_token;
-
-/// The DER encoding of the object identifier of the P-521 curve.
-const P521: &[u8] = &[0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x23];
 
 /// An `Authorization` header, a client certificate, or both. Not `Debug`, so that it cannot be
 /// logged.
@@ -51,7 +48,10 @@ pub(super) fn identity(
     let chain = chain.ok_or("the client certificate is not valid PEM")?;
     let key = PrivateKeyDer::from_pem_slice(key)
         .map_err(|_| "the client key is not an unencrypted PEM key")?;
-    let signer = ring::sign::any_supported_type(&key).map_err(|_| unsupported(&key))?;
+    let signer = aws_lc_rs::sign::any_supported_type(&key).map_err(|_| {
+        "the client key has a type or size that baoctl does not support; use a token, or a \
+         certificate with a P-256, P-384, P-521, Ed25519 or RSA (2048 to 8192 bits) key"
+    })?;
     let identity = CertifiedKey::new(chain, signer);
     // Reject only a definite mismatch. Any other error means that rustls cannot parse the
     // certificate, as with X.509 v1. That is harmless, because only the server needs to parse it.
@@ -59,17 +59,4 @@ pub(super) fn identity(
         return Err("the client certificate does not match its key".to_owned());
     }
     Ok(Some(Arc::new(identity)))
-}
-
-fn unsupported(key: &PrivateKeyDer<'_>) -> String {
-    let mut windows = key.secret_der().windows(P521.len());
-    let kind = if windows.any(|bytes| bytes == P521) {
-        "uses the P-521 curve, which baoctl does not support"
-    } else {
-        "has a type or size that baoctl does not support"
-    };
-    format!(
-        "the client key {kind}; use a token, or a certificate with a P-256, P-384, Ed25519 or RSA \
-         (2048 to 4096 bits) key"
-    )
 }
