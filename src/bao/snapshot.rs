@@ -3,15 +3,20 @@
 use std::{
     ffi::OsString,
     fs::{self, File, OpenOptions, TryLockError},
-    io::{self, ErrorKind, Read, Seek, SeekFrom, Write},
+    io::{self, ErrorKind, Write},
     mem,
+    os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
     sync::mpsc,
     thread,
     time::Duration,
 };
 
-use futures::StreamExt;
+use futures::{
+    StreamExt as _, TryFutureExt as _,
+    channel::mpsc::{UnboundedReceiver, UnboundedSender, unbounded},
+    future::try_join,
+};
 
 use crate::{
     bao::{
@@ -28,8 +33,8 @@ const LARGEST_ERROR: usize = 64 << 10;
 /// The number of bytes to write or verify at a time.
 const PIECE: usize = 1 << 20;
 
-/// The timeout for reading a snapshot back, which can mean gigabytes from a network disk.
-const READ_BACK: Duration = Duration::from_secs(30 * 60);
+/// The timeout for reading a piece back, which can wait for the `fsync` of a network disk.
+const READ_BACK: Duration = SYNCED;
 
 /// The timeout for `fsync`, which can have gigabytes to flush.
 const SYNCED: Duration = Duration::from_secs(10 * 60);
@@ -90,15 +95,68 @@ impl Partial {
         written.map_err(|error| failed(&self.path, &error))
     }
 
-    /// Reads the file back from the disk and verifies it.
-    async fn verified(&self, clock: &impl Clock) -> Result<Verified, ArchiveError> {
-        let mut file = self.file.try_clone().map_err(ArchiveError::File)?;
-        let work = clock.beside(move || verify(&mut file));
-        let read = async { work.await.map_err(ArchiveError::File).flatten() };
-        within_or(clock, READ_BACK, read, |why| {
-            Err(ArchiveError::File(io::Error::other(why)))
-        })
-        .await
+    /// Reads back each piece that has been written, and verifies the file. This runs beside the
+    /// download, which does not wait for it.
+    async fn verify(
+        &self,
+        mut written: UnboundedReceiver<usize>,
+        clock: &impl Clock,
+    ) -> Result<Verified, ArchiveError> {
+        let mut verifier = Box::new(Verifier::new());
+        let mut offset = 0;
+        while let Some(length) = written.next().await {
+            let file = self.file.try_clone().map_err(ArchiveError::File)?;
+            let work = clock.beside(move || {
+                let mut piece = vec![0; length];
+                file.read_exact_at(&mut piece, offset)
+                    .map_err(ArchiveError::File)?;
+                verifier.push(&piece).map(|()| verifier)
+            });
+            let read = async { work.await.map_err(ArchiveError::File).flatten() };
+            let timed_out = |why| Err(ArchiveError::File(io::Error::other(why)));
+            verifier = within_or(clock, READ_BACK, read, timed_out).await?;
+            offset += length as u64;
+        }
+        verifier.finish()
+    }
+
+    /// Writes the body, reports the length of each written piece, and syncs the file.
+    async fn download(
+        &self,
+        mut chunks: Chunks,
+        written: UnboundedSender<usize>,
+        progress: &dyn Fn(u64),
+        clock: &impl Clock,
+    ) -> Result<(), PortError> {
+        let stalled = |why| {
+            Some(Err(PortError::no_answer(format!(
+                "the download stalled: {why}"
+            ))))
+        };
+        let write = async |piece: Vec<u8>| {
+            let length = piece.len();
+            self.write(piece, clock).await?;
+            // The receiver is gone if the verification has failed.
+            let _ = written.unbounded_send(length);
+            Ok::<_, PortError>(())
+        };
+        let mut bytes = 0;
+        let mut piece = Vec::new();
+        while let Some(chunk) = within_or(clock, CHUNK, chunks.next(), stalled).await {
+            let chunk = chunk?;
+            piece.extend_from_slice(&chunk);
+            if piece.len() >= PIECE {
+                write(mem::take(&mut piece)).await?;
+            }
+            bytes += chunk.len() as u64;
+            progress(bytes);
+        }
+        // Close the connection first, because an open download blocks a leader change on the server
+        // (O10).
+        drop(chunks);
+        write(piece).await?;
+        let synced = async { sync(self.file.try_clone()?, clock).await };
+        synced.await.map_err(|error| failed(&self.path, &error))
     }
 }
 
@@ -188,36 +246,19 @@ fn is_at(_: &File, path: &Path) -> bool {
 /// if the snapshot ends before the Raft index `at_least`.
 pub(super) async fn save(
     mut partial: Partial,
-    mut chunks: Chunks,
+    chunks: Chunks,
     at_least: u64,
     progress: &dyn Fn(u64),
     clock: &impl Clock,
 ) -> Result<SnapshotRecord, PortError> {
-    let mut bytes = 0;
-    let stalled = |why| {
-        Some(Err(PortError::no_answer(format!(
-            "the download stalled: {why}"
-        ))))
-    };
-    let mut piece = Vec::new();
-    while let Some(chunk) = within_or(clock, CHUNK, chunks.next(), stalled).await {
-        let chunk = chunk?;
-        piece.extend_from_slice(&chunk);
-        if piece.len() >= PIECE {
-            partial.write(mem::take(&mut piece), clock).await?;
-        }
-        bytes += chunk.len() as u64;
-        progress(bytes);
-    }
-    // Close the connection first, because an open download blocks a leader change on the server
-    // (O10).
-    drop(chunks);
-    partial.write(piece, clock).await?;
-    let verified = partial.verified(clock).await.map_err(|error| {
+    let (sender, written) = unbounded();
+    let verify = partial.verify(written, clock).map_err(|error| {
         PortError::Other(
             Cause::Invalid.because(format!("the snapshot failed verification: {error}")),
         )
-    })?;
+    });
+    let ((), verified) =
+        try_join(partial.download(chunks, sender, progress, clock), verify).await?;
     if verified.index < at_least {
         return Err(PortError::other(format!(
             "the snapshot ends at Raft index {}, but must reach at least {at_least}",
@@ -235,34 +276,15 @@ pub(super) async fn save(
     })
 }
 
-fn verify(file: &mut File) -> Result<Verified, ArchiveError> {
-    let mut verifier = Verifier::new();
-    let mut piece = vec![0; PIECE];
-    file.seek(SeekFrom::Start(0)).map_err(ArchiveError::File)?;
-    loop {
-        let length = file.read(&mut piece).map_err(ArchiveError::File)?;
-        if length == 0 {
-            return verifier.finish();
-        }
-        verifier.push(&piece[..length])?;
-    }
-}
-
-/// Syncs the file, moves it to its destination and syncs the directory, so that it survives a
-/// crash.
+/// Moves the file to its destination and syncs the directory, so that it survives a crash.
 async fn keep(partial: &mut Partial, clock: &impl Clock) -> Result<(), PortError> {
     let Partial {
-        file,
         path,
         destination,
         overwrite,
         ..
     } = partial;
-    let synced = match file.try_clone() {
-        Ok(file) => sync(file, clock).await,
-        Err(error) => Err(error),
-    };
-    synced.map_err(|error| failed(path, &error))?;
+
     // Prefer a hard link: unlike a rename, it fails atomically if the destination exists. The
     // temporary name is then removed on drop.
     let named = fs::hard_link(&*path, &*destination).is_ok();
