@@ -1,27 +1,31 @@
 """Times each command beside the same job by hand, near the API server and 100 ms from it."""
 
 import contextlib
+import json
 import os
 import re
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from statistics import median
 from typing import Any
 
-from fixture.chart import ChartCluster
+from fixture.chart import ChartCluster, build_chart
 from fixture.cluster import OpenBaoCluster
 from fixture.slow_link import slow_link
 from stack import images
 from stack.scenarios_run import Context
 
 from .audit import Audit
-from .base import PLAIN_ADMIN, Baoctl, Scenario, Stage, built, check, entry
+from .base import PLAIN_ADMIN, Baoctl, Scenario, Stage, built, check, entry, resume
+from .blue_green import PATCH, two, upgrade
 from .chart import access
 from .chart_case import FROM, Entry, installed
+from .events import entered
 from .repair_case import Case
 
 ROUND_TRIP_MS = 100
@@ -40,18 +44,25 @@ class _Bench:
     places: dict[str, Path]
 
     def timed(self, name: str, command: str, *flags: object, runs: int = _RUNS) -> Row:
-        """Return the median time of a command in each place, with its requests and memory far away."""
-        cluster, row = self.cluster, dict[str, Any](name=name)
-        words = [*command.split(), cluster.name, "-n", cluster.namespace, *flags, "-vv"]
+        """Time a command on the cluster."""
+        cluster = self.cluster
+        words = [*command.split(), cluster.name, "-n", cluster.namespace, *flags]
         login = {}
         if isinstance(cluster, ChartCluster):
             words += access(self.ctx, cluster)
             login = {"BAO_TOKEN": cluster.token()}
+        return self.timed_line(name, words, login, runs)
+
+    def timed_line(
+        self, name: str, words: Sequence[object], login: dict[str, str] | None = None, runs: int = _RUNS
+    ) -> Row:
+        """Return the median time of a command line in each place, with its requests and memory far away."""
+        row: Row = {"name": name}
         for place, kubeconfig in self.places.items():
             times = []
             for _ in range(runs):
                 audit = Audit(self.ctx.stack, PLAIN_ADMIN)
-                run = Baoctl(self.ctx, *words, output="json", kubeconfig=kubeconfig, environment=login).finish()
+                run = Baoctl(self.ctx, *words, "-vv", output="json", kubeconfig=kubeconfig, environment=login).finish()
                 times.append(run.output_seconds)
                 row |= {"requests": len(audit.requests()), "peak_rss_kib": run.peak_rss_kib}
                 for file in (*self.ctx.workdir.glob("*.snap"), *self.ctx.workdir.glob("*.tar.gz")):
@@ -139,16 +150,68 @@ def restart(ctx: Context) -> Entry:
 
 
 def snapshots(ctx: Context) -> Entry:
-    """Snapshots of 2 MB and of 200 MB are saved."""
+    """Snapshots of 2 MB, 200 MB and 2 GB are saved."""
     cluster, rows = installed(ctx, replicas=1), []
     images.extract_bao(FROM, ctx.workdir / "bao")
     with _bench(ctx, cluster) as bench:
-        for added, total in ((2, 2), (198, 200)):
+        for added, total in ((2, 2), (198, 200), (1800, 2000)):
             Case(ctx, cluster).fill(added)
             by_hand = bench.by_hand(partial(bench.save, cluster.leader(), cluster.token()))
             rows.append(bench.timed(f"snapshot save, {total} MB", "snapshot save", "baoctl.snap") | by_hand)
     (ctx.workdir / "bao").unlink()
     return entry(FROM, FROM, replicas=1, exit_code=0, distance=rows)
+
+
+def fleet(ctx: Context, size: int) -> Entry:
+    """A fleet of chart clusters with one server each is listed, checked and found up to date."""
+    first = installed(ctx, replicas=1)
+    with ThreadPoolExecutor(4) as pool:
+        others = pool.map(
+            lambda it: build_chart(ctx.stack, namespace=f"fleet-{it}", replicas=1, tls=False), range(1, size)
+        )
+        clusters = [first, *others]
+    members = []
+    for cluster in clusters:
+        (ctx.workdir / cluster.namespace).touch(mode=0o600)
+        (ctx.workdir / cluster.namespace).write_text(cluster.token())
+        login = {"tokenFile": cluster.namespace, "allowPlainHttp": True}
+        members.append({"namespace": cluster.namespace, "name": cluster.name, "access": login})
+    waves = [{"name": "all", "waivers": ["allowDowntime"], "clusters": members}]
+    document = {"apiVersion": "baoctl.openbao.org/v1", "kind": "Fleet", "name": "all", "to": FROM, "waves": waves}
+    (ctx.workdir / "fleet.yaml").write_text(json.dumps(document))
+    with _bench(ctx, first) as bench:
+
+        def listing(kubeconfig: Path) -> None:
+            _finish([bench.kubectl(kubeconfig, "get", "statefulset,pods", "-A")])
+
+        def look(kubeconfig: Path) -> None:
+            listing(kubeconfig)
+            status = ("prod-0", "--", "bao", "status")
+            _finish([bench.kubectl(kubeconfig, "exec", "-n", it.namespace, *status) for it in clusters])
+
+        by_hand = bench.by_hand(look)
+        rows = [
+            bench.timed_line("status -A", ["status", "-A"]) | bench.by_hand(listing),
+            bench.timed_line("fleet plan", ["fleet", "plan", "fleet.yaml"]) | by_hand,
+            bench.timed_line("idle fleet upgrade", ["fleet", "upgrade", "fleet.yaml", "--yes"]) | by_hand,
+        ]
+    for cluster in clusters[1:]:
+        cluster.delete()
+    return entry(FROM, FROM, replicas=1, exit_code=0, distance=rows)
+
+
+def resumed(ctx: Context) -> Entry:
+    """A blue/green run is killed while green syncs, and resumed. The time is that until its first action."""
+    two(ctx, PATCH)
+    upgrade(ctx, PATCH[1], kill_at=entered("syncing")).killed()
+    run = resume(ctx).finish()
+    lease = next(it for it in run.events if it.type == "leaseAcquired")
+    action = next(it for it in run.events if it.type == "actionStarted")
+    rows = [
+        {"name": f"resume, until {name}", "near": round(event.seen - run.began, 2)}
+        for name, event in (("it has the Lease", lease), ("it acts", action))
+    ]
+    return entry(*PATCH, exit_code=0, distance=rows)
 
 
 def table(entries: Sequence[Entry]) -> Iterator[str]:
@@ -160,8 +223,8 @@ def table(entries: Sequence[Entry]) -> Iterator[str]:
     for scenario, row in rows:
         times = [f"{row[it]} s" if it in row else "" for it in ("near", "far", "by_hand_near", "by_hand_far")]
         ratio = f"{row['far'] / row['by_hand_far']:.1f}" if "by_hand_far" in row else ""
-        memory = f"{row['peak_rss_kib'] >> 10} MiB"
-        cells = [scenario, row["name"], *times, ratio, row["requests"], row["round_trips"], memory]
+        memory = f"{row['peak_rss_kib'] >> 10} MiB" if "peak_rss_kib" in row else ""
+        cells = [scenario, row["name"], *times, ratio, row.get("requests", ""), row.get("round_trips", ""), memory]
         yield f"| {' | '.join(map(str, cells))} |"
 
 
@@ -174,5 +237,8 @@ SCENARIOS = [
         ("operator", "an operator's cluster", reads),
         ("restart", "a restart of three servers", restart),
         ("snapshots", "snapshots", snapshots),
+        ("fleet-3", "a fleet of 3", partial(fleet, size=3)),
+        ("fleet-30", "a fleet of 30", partial(fleet, size=30)),
+        ("resume", "a killed blue/green run", resumed),
     )
 ]
