@@ -101,10 +101,7 @@ pub(crate) fn nodes_unseen(observed: &Observation) -> Option<String> {
         let Some(node) = observed.node(&name) else {
             continue;
         };
-        match node.health.unknown() {
-            None => return None,
-            Some(error) => why.get_or_insert(error),
-        };
+        why.get_or_insert(node.health.unknown()?);
     }
     let is_up = |pod: &&Pod| pod.ready && !pod.terminating;
     let ready = voters.pods.iter().filter(is_up).count();

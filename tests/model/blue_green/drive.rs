@@ -223,7 +223,7 @@ fn note(s: &mut State, act: Act, accepted: bool) {
         Act::Change(i, change) if change != MemberChange::Remove => {
             let wanted = change == MemberChange::Promote;
             let open = s.node(i).votes() != wanted;
-            s.mem.asked[usize::from(i)] = Some((wanted, false)).filter(|_| open);
+            s.mem.asked[usize::from(i)] = open.then_some((wanted, false));
         }
         Act::StepDown(node) => {
             s.mem.down = Some(Down {
