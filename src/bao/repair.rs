@@ -1,10 +1,10 @@
 //! Implements `RepairNodes`: joins a server to the cluster, initializes a server, and uploads a
 //! snapshot.
 
-use std::{collections::BTreeSet, fs::File, os::unix::fs::FileExt as _, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, io, time::Duration};
 
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use futures::{StreamExt as _, stream};
+use futures::{Stream, TryStreamExt as _, stream};
 use http::StatusCode;
 use hyper::body::Bytes;
 use secrecy::SecretString;
@@ -15,11 +15,12 @@ use super::{
     auth::Jwt,
     call::{Call, accepted, refusal, whole},
     client::BaoClient,
-    transport::RepairTransport,
+    transport::{RepairTransport, Transport},
 };
 use crate::{
     model::{
         kubernetes::workload::Pod,
+        names::PodName,
         repair::{Marker, MountIds, Repair, SealKey},
     },
     ports::{
@@ -33,8 +34,6 @@ use crate::{
 /// less than `MARKER_TTL`, so that an expired token is not mistaken for a completed restore.
 const MARKER_LIFE: Duration = Duration::from_secs(23 * 3600);
 const MARKER_TTL: &str = "24h";
-/// How much of a snapshot is read at once.
-const PIECE: u64 = 256 << 10;
 
 impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     async fn join(
@@ -180,39 +179,56 @@ impl<T: RepairTransport, J: Jwt, C: Clock> RepairNodes for BaoClient<T, J, C> {
     async fn upload(
         &self,
         leader: &Pod,
-        file: &File,
+        size: u64,
+        pieces: impl Stream<Item = io::Result<Vec<u8>>>,
         seal: SealKey,
         root: Option<&TemporaryRoot>,
-        progress: &dyn Fn(u64),
     ) -> Result<(), PortError> {
         let path = match seal {
             SealKey::Same => "sys/storage/raft/snapshot",
             SealKey::Different => "sys/storage/raft/snapshot-force",
         };
-        let request = if let Some(root) = root {
-            Call::put(path).request(Some(&root.token))?
-        } else {
-            let session = self.tokens.session(&self.caller, leader).await?;
-            Call::put(path).request(Some(&session.token))?
-        };
-        let unreadable = |error| PortError::other(format!("cannot read the snapshot: {error}"));
-        let size = file.metadata().map_err(unreadable)?.len();
-        let file = Arc::new(file.try_clone().map_err(unreadable)?);
-        let pieces = stream::iter(0..size.div_ceil(PIECE)).then(|number| {
-            let file = Arc::clone(&file);
-            let start = number * PIECE;
-            let read = self.tokens.clock().beside(move || {
-                let mut piece = vec![0; PIECE.min(size - start).try_into().unwrap_or_default()];
-                file.read_exact_at(&mut piece, start).map(|()| piece)
-            });
-            async move {
-                progress(start);
-                read.await.flatten().map(Bytes::from)
-            }
-        });
-        let sent = self.caller.transport.upload(leader, request, size, pieces);
-        let response = sent.await?;
-        progress(size);
+        let request = Call::put(path).request(Some(&self.upload_token(leader, root).await?))?;
+        let pieces = pieces.map_ok(Bytes::from);
+        let response = self
+            .caller
+            .transport
+            .upload(leader, request, size, pieces)
+            .await?;
         accepted(response.status(), response.body())
+    }
+
+    async fn token_for(
+        &self,
+        leader: &Pod,
+        root: Option<&TemporaryRoot>,
+    ) -> Result<SecretString, PortError> {
+        let token = self.upload_token(leader, root).await?;
+        // The transport refuses to send a token to a server outside its scope.
+        let call = Call::read("sys/leader");
+        whole::<serde_json::Value>(&self.caller.send(leader, call, Some(&token)).await?)?;
+        Ok(token)
+    }
+
+    fn flags_in(&self, pod: &PodName) -> Vec<String> {
+        self.caller.transport.flags_in(pod)
+    }
+}
+
+impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
+    async fn upload_token(
+        &self,
+        leader: &Pod,
+        root: Option<&TemporaryRoot>,
+    ) -> Result<SecretString, PortError> {
+        if let Some(root) = root {
+            return Ok(root.token.clone());
+        }
+        Ok(self
+            .tokens
+            .session(&self.caller, leader)
+            .await?
+            .token
+            .clone())
     }
 }

@@ -504,6 +504,10 @@ impl<D: Dial + 'static, C: Clock> RepairTransport for TlsTransport<D, C> {
             .await
     }
 
+    fn flags_in(&self, pod: &PodName) -> Vec<String> {
+        self.clients.flags(pod.as_str())
+    }
+
     async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {
         let connection = self.any(pod).await?;
         let certificate = connection.certificates.first().cloned();

@@ -57,6 +57,9 @@ pub(crate) trait RepairTransport: Transport {
 
     /// Returns what another server needs to connect to this pod.
     async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError>;
+
+    /// Returns the flags with which `bao`, in this pod, reaches its server.
+    fn flags_in(&self, pod: &PodName) -> Vec<String>;
 }
 
 /// The address, TLS name and certificate with which one server connects to another.

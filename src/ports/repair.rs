@@ -1,7 +1,8 @@
 //! The Kubernetes and OpenBao operations that only a repair needs.
 
-use std::{collections::BTreeSet, fs::File, time::Duration};
+use std::{collections::BTreeSet, io, time::Duration};
 
+use futures::Stream;
 use secrecy::SecretString;
 
 use super::{PortError, Probes, WriteMode, examine::ExamineKube};
@@ -15,7 +16,7 @@ use crate::model::{
     },
     names::{PodName, PodRef},
     repair::{Claim, FileOperation, Marker, MountIds, Repair, SealKey, Volume},
-    run::record::RunRecord,
+    run::record::{RunRecord, SnapshotRecord},
 };
 
 /// The records stored in the run annotation: an unfinished repair, an unfinished upgrade, or both.
@@ -80,6 +81,17 @@ pub(crate) enum Deletion {
     Forced,
 }
 
+/// A snapshot that `bao` uploads from the leader's own container.
+pub(crate) struct StagedUpload<'a> {
+    pub(crate) pod: &'a PodRef,
+    /// A directory on the data volume, whose free space a restore has checked.
+    pub(crate) directory: &'a str,
+    pub(crate) snapshot: &'a SnapshotRecord,
+    pub(crate) seal: SealKey,
+    /// The flags with which `bao` reaches the server in its pod.
+    pub(crate) flags: &'a [String],
+}
+
 pub(crate) trait RepairKube: ExamineKube + super::Replacements {
     async fn recorded(&self) -> Result<Recorded, PortError>;
 
@@ -119,6 +131,18 @@ pub(crate) trait RepairKube: ExamineKube + super::Replacements {
         directory: &str,
         operation: &FileOperation,
     ) -> Result<String, PortError>;
+
+    /// Whether a server's container has the programs for a [`StagedUpload`], and `bao` reaches the
+    /// server with these flags.
+    async fn can_upload_from(&self, pod: &PodName, flags: &[String]) -> bool;
+
+    /// Copies the snapshot, verifies the copy, and only then awaits the token and uploads.
+    async fn upload_from_pod(
+        &self,
+        upload: &StagedUpload<'_>,
+        pieces: impl Stream<Item = io::Result<Vec<u8>>>,
+        token: impl Future<Output = Result<SecretString, PortError>>,
+    ) -> Result<(), PortError>;
 
     /// Searches the database of a running server for its mounts, which needs no token and no seal key.
     async fn stored_mounts(&self, volume: &Volume) -> Result<MountIds, PortError>;
@@ -212,9 +236,19 @@ pub(crate) trait RepairNodes: Probes {
     async fn upload(
         &self,
         leader: &Pod,
-        file: &File,
+        size: u64,
+        pieces: impl Stream<Item = io::Result<Vec<u8>>>,
         seal: SealKey,
         root: Option<&TemporaryRoot>,
-        progress: &dyn Fn(u64),
     ) -> Result<(), PortError>;
+
+    /// Returns the token for a [`StagedUpload`], if this server may receive it.
+    async fn token_for(
+        &self,
+        leader: &Pod,
+        root: Option<&TemporaryRoot>,
+    ) -> Result<SecretString, PortError>;
+
+    /// Returns the flags with which `bao`, in the server's pod, reaches the listener that baoctl last used.
+    fn flags_in(&self, pod: &PodName) -> Vec<String>;
 }

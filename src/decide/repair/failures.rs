@@ -93,9 +93,8 @@ impl Refusal {
             )
         } else {
             refusal.hint(
-                "A listener ends an upload after its http_read_timeout, 30 s by default. Raise \
-                 it, or run baoctl closer to the cluster. The server also needs temporary space \
-                 for the snapshot",
+                "A listener ends an upload after its http_read_timeout, 30 s by default. The \
+                 server also needs temporary space for the snapshot",
             )
         }
     }

@@ -21,6 +21,9 @@ const LEAST_FREE_KIB: u64 = 64 << 10;
 const APPLY_SECONDS: u64 = 6;
 const APPLIED_PER_SECOND: u64 = 8 << 20;
 
+/// A server with two slow CPUs unpacks and verifies a snapshot at this rate while it receives it.
+const RECEIVED_PER_SECOND: u64 = 80 << 20;
+
 pub(super) const fn apply_time(bytes: u64) -> Duration {
     Duration::from_secs(APPLY_SECONDS + bytes / APPLIED_PER_SECOND)
 }
@@ -123,6 +126,24 @@ pub(super) fn check_liveness(request: &Request, view: &View) -> Result<Option<St
     )
 }
 
+fn read_timeout(request: &Request, view: &View) -> Duration {
+    let timeouts = receivers(request, view).filter_map(|it| it.read_timeout);
+    timeouts.min().unwrap_or(ServerConfig::DEFAULT_READ_TIMEOUT)
+}
+
+/// Returns the time of an upload from the leader's own container, if that is preferable to one
+/// that takes the time `direct`. A link can slow down, so a direct upload needs a wide margin.
+pub(crate) fn staged_upload_time(
+    direct: Option<Duration>,
+    request: &Request,
+    view: &View,
+) -> Option<Duration> {
+    let bytes = request.snapshot.as_ref()?.record.bytes;
+    let staged = Duration::from_secs(bytes / RECEIVED_PER_SECOND);
+    let enough = staged.max(read_timeout(request, view) / 2);
+    direct.is_none_or(|it| it > enough).then_some(staged)
+}
+
 /// Refuses a restore if an upload that takes the time `needed` would exceed the listener's timeout.
 /// Returns a warning instead if the user allows that.
 pub(crate) fn check_upload(
@@ -130,24 +151,25 @@ pub(crate) fn check_upload(
     request: &Request,
     view: &View,
 ) -> Result<Option<String>, Refusal> {
-    let limit = receivers(request, view)
-        .filter_map(|it| it.read_timeout)
-        .min();
-    let limit = limit.unwrap_or(ServerConfig::DEFAULT_READ_TIMEOUT);
+    let limit = read_timeout(request, view);
     if needed <= limit {
         return Ok(None);
     }
     let why = format!(
-        "the upload would take about {} s over this connection, but the listener's \
-         http_read_timeout ends it after {} s",
+        "the upload would take about {} s, but the listener's http_read_timeout ends it after {} s",
         needed.as_secs() + 1,
         limit.as_secs()
     );
-    let refusal = Refusal::new(why)
-        .hint("Run baoctl closer to the cluster, for example in a pod with --connect direct");
+    let mut refusal = Refusal::new(why);
+    if staged_upload_time(Some(needed), request, view).is_some() {
+        refusal = refusal.hint(
+            "baoctl cannot run bao in the server's container to upload from there. Allow \
+             pods/exec, or run baoctl in a pod with --connect direct",
+        );
+    }
     too_slow(
         refusal,
-        "you can also raise the listener's http_read_timeout",
+        "raise the listener's http_read_timeout",
         Some("--restart"),
         request,
         view,

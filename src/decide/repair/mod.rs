@@ -36,7 +36,7 @@ pub(crate) use self::{
     },
     cancel::after_withdrawal,
     checks::{REMOVE_PEER, check_claim, check_token, gets_template, token_paths},
-    limits::{check_space, check_upload},
+    limits::{check_space, check_upload, staged_upload_time},
     migration::{after_migration, check_same_source, volume_to_scan},
     mirrors::resolve_mirrors,
     new_volume::role_for,

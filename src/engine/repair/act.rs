@@ -2,7 +2,7 @@
 
 use std::{path::Path, time::Duration};
 
-use super::{Repairer, TRANSFER, helper::Job};
+use super::{Repairer, helper::Job};
 use crate::{
     decide::{
         repair::{Act, Decision, Memory, View, after_withdrawal, next},
@@ -13,7 +13,7 @@ use crate::{
     model::{
         kubernetes::workload::Pod,
         names::{PodName, PodRef},
-        repair::{Claim, Event, FileOperation, Goal, Repair, SealKey},
+        repair::{Claim, Event, FileOperation, Goal, Repair},
     },
     ports::{
         BaoNodes, Clock, PortError, WriteMode,
@@ -146,7 +146,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                     self.root.replace(Some(root));
                 }
                 Act::CreateMarker => return self.mark(leader()?, repair).await.map(Some),
-                Act::Upload => Box::pin(self.upload(leader()?, repair)).await?,
+                Act::Upload => Box::pin(self.upload(leader()?, repair, view)).await?,
                 Act::HandOver => self.hand_over(leader()?).await,
                 Act::Terminate(name) => self.api(kube.signal(name, Signal::Terminate)).await?,
             }
@@ -242,7 +242,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         }
     }
 
-    fn root(&self) -> Option<TemporaryRoot> {
+    pub(super) fn root(&self) -> Option<TemporaryRoot> {
         self.root.borrow().clone()
     }
 
@@ -278,31 +278,6 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             .await?;
         self.has_saved.set(true);
         Ok(repair.with_backup(backup))
-    }
-
-    async fn upload(&self, leader: &Pod, repair: &Repair) -> Result<(), PortError> {
-        let (Some(file), Some(snapshot), Goal::Restore { seal, .. }) = (
-            self.settings.file,
-            &self.settings.request.snapshot,
-            &repair.goal,
-        ) else {
-            return Err(PortError::NotFound("the snapshot".to_owned()));
-        };
-        let root = self.root();
-        let seal = root
-            .as_ref()
-            .map(|it| it.seal)
-            .filter(|it| *it == SealKey::Different)
-            .unwrap_or(*seal);
-        let total = Some(snapshot.record.bytes);
-        let progress = |bytes| self.notify(Event::Transfer { bytes, total });
-        within(
-            self.clock,
-            TRANSFER,
-            self.nodes
-                .upload(leader, file, seal, root.as_ref(), &progress),
-        )
-        .await
     }
 
     /// Returns the record with what the operation has shown.

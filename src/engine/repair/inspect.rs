@@ -1,6 +1,4 @@
-//! Measures the volumes and the connection before a repair's first change.
-
-use std::time::Duration;
+//! Measures the volumes before a repair's first change.
 
 use futures::future::join_all;
 
@@ -10,7 +8,7 @@ use super::{
 };
 use crate::{
     decide::{
-        repair::{View, check_space, check_upload},
+        repair::{View, check_space},
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
@@ -18,12 +16,9 @@ use crate::{
         names::PodName,
         repair::{FileOperation, Repair, Usage, Volume},
     },
-    ports::{BaoNodes, Clock, PortError, repair::RepairNodes, within},
+    ports::{BaoNodes, Clock, PortError, repair::RepairNodes},
 };
 
-/// The size of the request that measures the upload speed. A smaller snapshot is not measured.
-const SAMPLE_BYTES: u32 = 4 << 20;
-const SAMPLE_TIMEOUT: Duration = Duration::from_secs(25);
 const PROBE_ATTEMPTS: u32 = 3;
 
 /// What the checks found.
@@ -36,50 +31,6 @@ pub(super) struct Findings {
 }
 
 impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
-    /// Checks that the snapshot can be uploaded within the listener's timeout.
-    pub(super) async fn measure_upload(
-        &self,
-        view: &View,
-        findings: &mut Findings,
-    ) -> Result<(), Refusal> {
-        let request = self.settings.request;
-        let bytes = request.snapshot.as_ref().map_or(0, |it| it.record.bytes);
-        if bytes <= SAMPLE_BYTES.into() {
-            return Ok(());
-        }
-        let mut pods = view.observed.workloads().flat_map(|set| &set.pods);
-        let pod = view
-            .leader()
-            .or_else(|| pods.find(|it| view.responds(&it.pod.name)));
-        let estimate = async || {
-            let began = self.clock.monotonic();
-            let sent = within(
-                self.clock,
-                SAMPLE_TIMEOUT,
-                self.nodes.send_padding(pod?, SAMPLE_BYTES),
-            )
-            .await;
-            let time = self.since(began);
-            let kib = u32::try_from(bytes >> 10).unwrap_or(u32::MAX);
-            (sent.is_ok() || time >= SAMPLE_TIMEOUT)
-                .then(|| time.saturating_mul(kib) / (SAMPLE_BYTES >> 10))
-        };
-        // The first request also opens the connection and its congestion window.
-        match [estimate().await, estimate().await]
-            .into_iter()
-            .flatten()
-            .min()
-        {
-            Some(needed) => findings
-                .warnings
-                .extend(check_upload(needed, request, view)?),
-            None => findings.unchecked.push(
-                "whether the upload is fast enough for the listener's http_read_timeout".to_owned(),
-            ),
-        }
-        Ok(())
-    }
-
     /// Checks the free space of each volume that needs no helper pod for that.
     pub(super) async fn measure_volumes(
         &self,

@@ -6,6 +6,7 @@ mod helper;
 mod inspect;
 mod migrate;
 mod prepare;
+mod upload;
 mod view;
 
 use std::{

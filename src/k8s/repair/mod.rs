@@ -4,16 +4,19 @@ mod claims;
 mod helper_pod;
 mod record;
 mod server_pod;
+mod staged_upload;
 mod volumes;
 
-use std::{rc::Rc, time::Duration};
+use std::{io, rc::Rc, time::Duration};
 
+use futures::Stream;
 use jiff::Timestamp;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{ConfigMap, Pod, PodSpec},
 };
 use kube::ResourceExt;
+use secrecy::SecretString;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -41,7 +44,7 @@ use crate::{
         Clock, Freshness, PortError, WriteMode,
         repair::{
             Deletion, HELPER_START, HelperState, HelperTask, RecordWrite, Recorded, RepairKube,
-            Signal, TRANSFER,
+            Signal, StagedUpload, TRANSFER,
         },
     },
 };
@@ -215,6 +218,19 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             _ => self.exec(pod, &command).await?,
         };
         Ok(clean(output.trim()))
+    }
+
+    async fn can_upload_from(&self, pod: &PodName, flags: &[String]) -> bool {
+        self.probe_staging(pod.as_str(), flags).await
+    }
+
+    async fn upload_from_pod(
+        &self,
+        upload: &StagedUpload<'_>,
+        pieces: impl Stream<Item = io::Result<Vec<u8>>>,
+        token: impl Future<Output = Result<SecretString, PortError>>,
+    ) -> Result<(), PortError> {
+        self.stage_and_upload(upload, pieces, token).await
     }
 
     async fn stored_mounts(&self, volume: &Volume) -> Result<MountIds, PortError> {

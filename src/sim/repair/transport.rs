@@ -8,7 +8,7 @@ use hyper::body::Bytes;
 
 use crate::{
     bao::{PeerRoute, RepairTransport, Transport as _},
-    model::kubernetes::workload::Pod,
+    model::{kubernetes::workload::Pod, names::PodName},
     ports::PortError,
     sim::nodes::WorldTransport,
 };
@@ -27,6 +27,10 @@ impl RepairTransport for WorldTransport {
             .map_err(|error| PortError::other(error.to_string()))?;
         self.send(pod, request.map(|_| pieces.concat().into()))
             .await
+    }
+
+    fn flags_in(&self, _pod: &PodName) -> Vec<String> {
+        Vec::new()
     }
 
     async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {

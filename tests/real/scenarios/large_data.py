@@ -1,6 +1,5 @@
 """An upgrade and a restore of 2 GB, with the default timeouts of baoctl and of the server."""
 
-from pathlib import Path
 from typing import Any
 
 from stack.scenarios_run import Context
@@ -26,20 +25,6 @@ def _measured(ctx: Context, run: Baoctl, *progress: str) -> dict[str, Any]:
     return figures
 
 
-def _restored(case: Case, file: Path) -> Baoctl:
-    """Restore the file. The listener's timeout needs 70 MB/s, so follow the advice if a port-forward is slower."""
-    run = case.start(*case.words("restore", file))
-    run.finish((0, 3), seconds=_RUN_SECONDS)
-    if run.exit_code == 3:
-        error = run.result["error"]
-        case.ctx.say(f"  {error['message']}")
-        check("--connect direct" in str(error), f"the refusal has another reason: {error}")
-        check(case.record() is None, "the refused restore left a record")
-        run = case.start(*case.words("restore", file, "--connect", "direct"))
-        run.finish(seconds=_RUN_SECONDS)
-    return run
-
-
 def two_gigabytes(ctx: Context) -> Entry:
     """One server is upgraded with a trial and a snapshot, which is then restored."""
     cluster = Tried(ctx, replicas=1).cluster
@@ -55,7 +40,8 @@ def two_gigabytes(ctx: Context) -> Entry:
         check("decrypted the cluster's keys" in run.stderr, f"the trial did not load the snapshot: {run.stderr}")
         check(set(cluster.versions().values()) == {NEW}, f"the server runs {cluster.versions()}")
         case.write("written after the snapshot")
-        figures["restore"] = _measured(ctx, _restored(case, file), "verified", "received", "sent")
+        restore = case.start(*case.words("restore", file)).finish(seconds=_RUN_SECONDS)
+        figures["restore"] = _measured(ctx, restore, "verified", "received", "sent")
     finally:
         for snapshot in ctx.workdir.glob("*.snap"):
             snapshot.unlink()

@@ -1,0 +1,44 @@
+# Receives a snapshot in the leader's container, and uploads it from there. Arguments: a directory
+# on the data volume, the size, the SHA-256, whether the seal key differs, and the flags of `bao`.
+#
+# Standard input has the snapshot, and then a line with the token. baoctl sends that line after
+# this script has printed "verified", so a copy that outlives baoctl is never uploaded.
+set -eu
+exec 2>&1
+directory=$1 size=$2 checksum=$3 force=$4
+shift 4
+
+fail() {
+	echo "$1"
+	exit 1
+}
+
+# The copy has no name, so the kernel frees it however this script ends.
+umask 077
+exec 3>"$directory/baoctl-upload-$$"
+rm "$directory/baoctl-upload-$$"
+
+# The timeouts end the script if the connection falls silent.
+timeout 1800 head -c "$size" >&3 || fail "the copy is incomplete"
+found=$(sha256sum </dev/fd/3)
+[ "${found%% *}" = "$checksum" ] || fail "the copy has another checksum"
+echo verified
+
+BAO_TOKEN=$(timeout 60 head -n 1)
+[ -n "$BAO_TOKEN" ] || fail "no token has arrived"
+unset BAO_NAMESPACE VAULT_NAMESPACE BAO_WRAP_TTL VAULT_WRAP_TTL BAO_AGENT_ADDR VAULT_AGENT_ADDR
+export BAO_MAX_RETRIES=0 BAO_CLIENT_TIMEOUT=1800 BAO_DISABLE_REDIRECTS=true BAO_CLI_NO_COLOR=true
+is_leader=$(bao read -field=is_self "$@" sys/leader 2>&1) || fail "$is_leader"
+[ "$is_leader" = true ] || fail standby
+
+export BAO_TOKEN
+bao operator raft snapshot restore -force="$force" "$@" /dev/fd/3 &
+upload=$!
+# Like a direct upload, this one ends with baoctl's connection.
+exec 4<&0
+{ read -r _ <&4 || kill "$upload"; } >/dev/null 2>&1 3>&- &
+status=0
+wait "$upload" || status=$?
+kill $! 2>/dev/null || true
+[ "$status" != 0 ] || echo accepted
+exit "$status"
