@@ -544,3 +544,25 @@ fn a_recovery_that_was_interrupted_between_its_deletions_compares_only_the_old_p
     case.raft(1).applied_index = Some(9000);
     assert!(is_refused(&case, "prod-1 is at Raft index 9000"));
 }
+
+#[test]
+fn a_snapshot_is_staged_if_a_direct_upload_is_neither_safe_nor_faster() {
+    for (megabytes, direct, staged) in [
+        (200, Some(15), None),
+        (200, Some(16), Some(2)),
+        (200, None, Some(2)),
+        (2000, Some(20), None),
+        (2000, Some(70), Some(25)),
+    ] {
+        let mut case = running();
+        case.request
+            .snapshot
+            .as_mut()
+            .expect("a snapshot")
+            .record
+            .bytes = megabytes << 20;
+        let direct = direct.map(Duration::from_secs);
+        let found = staged_upload_time(direct, &case.request, &case.view().0);
+        assert_eq!(found, staged.map(Duration::from_secs), "{direct:?}");
+    }
+}
