@@ -208,8 +208,8 @@ async fn a_download_times_out_if_the_disk_hangs() {
     let content = recorded_snapshot("2.7.2");
     for (answers, expected) in [
         (0, Some("the disk has not responded for 30 s")),
-        (1, Some("cannot read the file: timed out after 1800 s")),
-        (2, Some("the disk is not responding: timed out after 600 s")),
+        (1, Some("the disk is not responding: timed out after 600 s")),
+        (2, Some("cannot read the file: timed out after 600 s")),
         (3, Some("the disk is not responding: timed out after 600 s")),
         (4, None),
     ] {
