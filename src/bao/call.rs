@@ -235,7 +235,7 @@ pub(super) fn accepted(status: StatusCode, body: &[u8]) -> Result<(), PortError>
 /// Maps an unsuccessful response to a port error (O20, O21).
 pub(super) fn refusal(status: StatusCode, body: &[u8]) -> PortError {
     let errors = parse::<Errors>(body).ok();
-    let text = errors.as_ref().map(Errors::text).unwrap_or_default();
+    let text = errors.as_ref().map_or_default(Errors::text);
     let says = |texts: &[&str]| errors.as_ref().is_some_and(|it| it.mentions(texts));
     let code = status.as_u16();
     let described = if text.is_empty() {

@@ -66,7 +66,7 @@ mod tests {
         assert_eq!(
             cleanup,
             Cleanup::On {
-                threshold: Duration::from_secs(3660),
+                threshold: Duration::from_mins(61),
                 min_quorum: 3
             }
         );

@@ -37,11 +37,11 @@ const PIECE: usize = 1 << 20;
 const READ_BACK: Duration = SYNCED;
 
 /// The timeout for `fsync`, which can have gigabytes to flush.
-const SYNCED: Duration = Duration::from_secs(10 * 60);
+const SYNCED: Duration = Duration::from_mins(10);
 
 /// The timeout for the first byte. The server reads its whole database first, which takes minutes
 /// for tens of gigabytes.
-pub(crate) const FIRST_BYTE: Duration = Duration::from_secs(10 * 60);
+pub(crate) const FIRST_BYTE: Duration = Duration::from_mins(10);
 
 /// The timeout for receiving the next chunk, and for each write to disk. It is short because a
 /// stalled download blocks every step-down and leader change (`docs/facts/openbao.md` O10).

@@ -5,7 +5,7 @@ use std::time::Duration;
 use jiff::{SignedDuration, Span, SpanRelativeTo};
 
 /// The longest accepted duration. It exceeds any real wait, and cannot overflow a clock.
-const LONGEST: Duration = Duration::from_secs(366 * 24 * 3600);
+const LONGEST: Duration = Duration::from_hours(8784);
 
 /// Parses a positive duration. A number without a unit is rejected, because similar tools disagree
 /// on whether it means seconds or minutes.

@@ -7,7 +7,7 @@ use clap::Args;
 use super::duration;
 
 /// The default of `--verify-timeout`.
-pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(5 * 60);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// Flags of the commands that start or continue a run.
 #[derive(Debug, Clone, Args)]

@@ -98,8 +98,7 @@ pub(super) async fn save<C: Clock + Clone + 'static>(
         .kube
         .installed_chart()
         .await
-        .map(|it| it.path)
-        .unwrap_or_default();
+        .map_or_default(|it| it.path);
     create(file, &nested(&path, &values)).map_err(|error| {
         Error::new(ExitCode::Usage, format!("cannot create {}", file.display()))
             .because(error)

@@ -52,7 +52,7 @@ use crate::{
 };
 
 /// The download must end well before the trial's pod does.
-const DOWNLOAD: Duration = Duration::from_secs(10 * 60);
+const DOWNLOAD: Duration = Duration::from_mins(10);
 
 /// How long a trial that has passed stands for another one with the same inputs.
 const RECENT: SignedDuration = SignedDuration::from_mins(15);
@@ -186,7 +186,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         let (pod, transport) = match (&self.pod, transport) {
             (Some(pod), Ok(transport)) => (pod, transport),
             (_, transport) => {
-                let why = transport.err().map(|it| it.to_string()).unwrap_or_default();
+                let why = transport.err().map_or_default(|it| it.to_string());
                 return self.design.obstacle.clone().unwrap_or(Outcome::NotRun(why));
             }
         };

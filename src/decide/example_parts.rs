@@ -107,7 +107,7 @@ pub(super) fn node(version: &str, active: bool) -> NodeView {
             is_self: active,
             leader_cluster_address: None,
             leader_address: Some(address(0)),
-            active_time: active.then(|| start() - Duration::from_secs(86_400)),
+            active_time: active.then(|| start() - Duration::from_hours(24)),
             committed_index: Some(100),
             applied_index: Some(100),
         }),

@@ -368,7 +368,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             }
             failing_since =
                 pod_failure::class(&pod).map(|_| failing_since.unwrap_or(self.clock.monotonic()));
-            let failing = failing_since.map(|it| self.since(it)).unwrap_or_default();
+            let failing = failing_since.map_or_default(|it| self.since(it));
             if let Some(mut outcome) = verdict::of_pod(&pod, design, failing, self.since(began)) {
                 if let Some((name, _)) = verdict::failed_init_container(&pod) {
                     let lines = self

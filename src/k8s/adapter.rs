@@ -379,9 +379,7 @@ impl<C: Clock + 'static> Kube<C> {
     pub(crate) fn image_failure_policy(&self) -> ImageFailurePolicy {
         let read = self.read.borrow();
         let object = read.as_ref().map(|(object, _)| &**object);
-        object
-            .map(cluster::image_failure_policy)
-            .unwrap_or_default()
+        object.map_or_default(cluster::image_failure_policy)
     }
 
     /// Parses the OpenBaoCluster, or reuses the last result if the object is the same.

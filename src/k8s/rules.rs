@@ -25,7 +25,7 @@ impl<'a> Rules<'a> {
         let status = review.ok().and_then(|it| it.status);
         Self {
             namespace,
-            granted: status.map(|it| it.resource_rules).unwrap_or_default(),
+            granted: status.map_or_default(|it| it.resource_rules),
         }
     }
 

@@ -16,7 +16,7 @@ pub enum PortError {
         what: String,
     },
     /// Admission denied the write.
-    #[error("denied by admission{}: {message}", policy.as_ref().map(|name| format!(" policy {name}")).unwrap_or_default())]
+    #[error("denied by admission{}: {message}", policy.as_ref().map_or_default(|name| format!(" policy {name}")))]
     Denied {
         /// The policy or webhook, if the response names one.
         policy: Option<String>,

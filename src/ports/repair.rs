@@ -53,7 +53,7 @@ pub(crate) struct HelperTask<'a> {
 }
 
 /// How long copying or uploading gigabytes may take.
-pub(crate) const TRANSFER: Duration = Duration::from_secs(30 * 60);
+pub(crate) const TRANSFER: Duration = Duration::from_mins(30);
 /// A helper pod that starts later than this after its creation does nothing.
 pub(crate) const HELPER_START: Duration = Duration::from_secs(120);
 

@@ -157,6 +157,7 @@ mod tests {
 
     struct Runtime;
 
+    #[expect(clippy::manual_noop_waker, reason = "the test counts its references")]
     impl Wake for Runtime {
         fn wake(self: Arc<Self>) {}
     }

@@ -16,7 +16,7 @@ use crate::{
 
 /// The remaining validity of the simulated servers' certificates. The operator renews its
 /// certificates long before they expire.
-const CERTIFICATE: Duration = Duration::from_secs(300 * 24 * 3600);
+const CERTIFICATE: Duration = Duration::from_hours(7200);
 
 /// A transport that sends requests to individual simulated pods.
 #[derive(Clone)]

@@ -82,7 +82,7 @@ pub enum Death {
 }
 
 /// A run that takes longer than this counts as hung, because all its timeouts are much shorter.
-const HORIZON: Duration = Duration::from_secs(4 * 3600);
+const HORIZON: Duration = Duration::from_hours(4);
 
 /// A shared handle to the simulation. Only one thread uses it, but kube's client requires `Send`
 /// services, so it needs a mutex.

@@ -140,9 +140,7 @@ fn facts(
     let mut fact = |name, tone, value: Option<String>| {
         facts.extend(value.map(|value| (name, tone, value)));
     };
-    let resumed = resumed_by(status)
-        .map(|it| format!(" (resumed by {it})"))
-        .unwrap_or_default();
+    let resumed = resumed_by(status).map_or_default(|it| format!(" (resumed by {it})"));
     let running = status.current_version.as_deref().unwrap_or("unknown");
     fact(
         "version",

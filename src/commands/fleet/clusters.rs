@@ -168,7 +168,7 @@ fn record(report: &mut MemberReport, document: &Document) {
     let error = document.error();
     report.exit_code = document.exit_code();
     report.message = error.map(|error| error.message.clone());
-    report.next_steps = error.map(|it| it.next_steps.clone()).unwrap_or_default();
+    report.next_steps = error.map_or_default(|it| it.next_steps.clone());
     let findings: &[Finding] = match document {
         Document::UpgradePlan(plan) => &plan.findings,
         Document::UpgradeResult(result) => {

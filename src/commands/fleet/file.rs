@@ -256,7 +256,7 @@ impl Access {
 
 impl Wave {
     pub(super) fn soak(&self) -> Duration {
-        self.soak.map(|soak| soak.0).unwrap_or_default()
+        self.soak.map_or_default(|soak| soak.0)
     }
 }
 

@@ -206,9 +206,8 @@ impl<E: Environment> Guide<'_, E> {
     async fn ask_for_snapshot(&mut self, consequence: &str) -> Result<(), Error> {
         self.user.begin(consequence);
         let default = files::private(&self.cluster, &format!("{}.snap", self.cluster.name));
-        let default = default
-            .map(|it| first_unused_path(&it, None).display().to_string())
-            .unwrap_or_default();
+        let default =
+            default.map_or_default(|it| first_unused_path(&it, None).display().to_string());
         let objection = |file: &str| {
             let checked = check_destination(&expanded(file), false, "");
             checked.err().map(|it| it.to_string()).or(file

@@ -186,7 +186,7 @@ impl<E: Environment> Guide<'_, E> {
     ) {
         let cluster = seen.cluster();
         let owner = cluster.template_owner();
-        let whose = owner.map(|it| format!(" for {it}")).unwrap_or_default();
+        let whose = owner.map_or_default(|it| format!(" for {it}"));
         self.user.begin(&format!("{action} in your values{whose}:"));
         self.user.quote(lines);
         let server = seen.server().await;

@@ -179,7 +179,7 @@ impl Proposal {
         let same = pending
             .pod_with_same_template()
             .and_then(|it| observed.pod(it));
-        self.workload.update_revision = same.map(|it| it.revision.clone()).unwrap_or_default();
+        self.workload.update_revision = same.map_or_default(|it| it.revision.clone());
         Ok(compared)
     }
 
@@ -292,10 +292,8 @@ impl Proposal {
             .statefulset(&self.workload.name, Pool::Voters, Freshness::Fresh);
         Subject::Manifests(ProposedSet {
             replicas: self.workload.replicas,
-            immutable_changes: Fact::from(live.await).map(|live| {
-                live.map(|it| objects.immutable_changes(&it))
-                    .unwrap_or_default()
-            }),
+            immutable_changes: Fact::from(live.await)
+                .map(|live| live.map_or_default(|it| objects.immutable_changes(&it))),
             is_revert: self.is_revert,
             active_route: objects.active_route,
             has_init_container: objects.has_init_container(),

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// The duration of a permanent hang: longer than any run.
-const FOR_GOOD: Duration = Duration::from_secs(24 * 3600);
+const FOR_GOOD: Duration = Duration::from_hours(24);
 
 /// The extra time allowed for request deadlines to expire when nothing responds.
 const OF_DEADLINES: Duration = Duration::from_secs(75);

@@ -38,7 +38,7 @@ pub(super) const ASK_AGAIN: Duration = Duration::from_secs(15);
 /// How long to keep requesting the same change from one leader before the run halts. The limit is
 /// generous because, under load, autopilot alternates between reporting members healthy and
 /// unhealthy (`docs/facts/openbao.md` O18).
-const UNHEARD: Duration = Duration::from_secs(5 * 60);
+const UNHEARD: Duration = Duration::from_mins(5);
 
 /// Requests `change` for the next of `pods`, or waits for the requests to take effect. Returns
 /// `None` once no pod needs the change.

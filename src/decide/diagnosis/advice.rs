@@ -36,7 +36,7 @@ use crate::{
 };
 
 /// The minimum `--start-timeout` to suggest for a pod that did not start in time.
-const LONGER: Duration = Duration::from_secs(30 * 60);
+const LONGER: Duration = Duration::from_mins(30);
 
 const AFTER_THE_FIX: &str = "Fix the error above, then run";
 const THEN: &str = "Then run";

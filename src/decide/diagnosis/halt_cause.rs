@@ -131,7 +131,7 @@ fn explain(halt: &mut Halt, context: Context<'_>, problems: &[&Problem]) -> Diag
         ..Diagnosis::default()
     };
     let mut logged = main.and_then(|it| it.logged);
-    let mut lines = main.map(|it| it.evidence.clone()).unwrap_or_default();
+    let mut lines = main.map_or_default(|it| it.evidence.clone());
     if let Some(name) = halt.pod.as_ref() {
         diagnosis.clears_image = observed.pod(name).and_then(pod_failure::to_blame).is_some();
         // The run saw more than the assessment did, so look at the log of its pod directly.

@@ -420,7 +420,7 @@ mod tests {
         world.pass(Duration::ZERO);
         let of = |world: &Example| leader(&world.observed).expect("a leader").active_for();
         let before = of(&world).expect("both times");
-        assert!(before > Duration::from_secs(86_400), "{before:?}");
+        assert!(before > Duration::from_hours(24), "{before:?}");
         world.pass(Duration::from_secs(7));
         assert_eq!(of(&world), Some(before + Duration::from_secs(7)));
         if let Fact::Known(answer) = &mut world.node(0).leader {

@@ -65,7 +65,7 @@ pub(crate) const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The default time that a pod may take to start. It allows for moving a volume between nodes,
 /// which takes 6-10 min (kubernetes#53059).
-pub const START_TIMEOUT: Duration = Duration::from_secs(12 * 60);
+pub const START_TIMEOUT: Duration = Duration::from_mins(12);
 
 /// The earliest time after a step-down at which there can be a new leader: the old leader always
 /// waits half a second (O8). Polling earlier finds no leader and slows the successor.

@@ -62,8 +62,7 @@ fn in_short(state: &ContainerState) -> Cow<'_, str> {
             "exited with code {exit_code}{}",
             reason
                 .as_ref()
-                .map(|reason| format!(" ({reason})"))
-                .unwrap_or_default()
+                .map_or_default(|reason| format!(" ({reason})"))
         )
         .into(),
     }
@@ -95,8 +94,7 @@ fn words(state: &ContainerState) -> Option<String> {
             "the process exited with code {exit_code}{}",
             reason
                 .as_ref()
-                .map(|reason| format!(" ({reason})"))
-                .unwrap_or_default()
+                .map_or_default(|reason| format!(" ({reason})"))
         )),
         ContainerState::Absent | ContainerState::Running { .. } => None,
     }

@@ -11,7 +11,7 @@ use crate::model::{
 };
 
 /// How long to wait for each pod to be unsealed, unless the start timeout is longer.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(30 * 60);
+pub(crate) const TIMEOUT: Duration = Duration::from_mins(30);
 
 /// Whether the run waits for manual unsealing (`--wait-for-unseal`).
 pub(crate) fn is_manual(run: &RunRecord) -> bool {

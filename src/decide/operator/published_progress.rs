@@ -114,9 +114,7 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
             && same_set(&upgrade.completed_pods, &completed)
             && upgrade.failure_reason.is_none()
     });
-    let mut order = upgrade
-        .map(|upgrade| upgrade.completed_pods.clone())
-        .unwrap_or_default();
+    let mut order = upgrade.map_or_default(|upgrade| upgrade.completed_pods.clone());
     order.retain(|ordinal| completed.contains(ordinal));
     order.extend(
         completed

@@ -52,7 +52,7 @@ const SNAPSHOT: CheckId = CheckId::BackupSnapshot;
 fn further_snapshot(preflight: &Preflight<'_>, taken: &SnapshotRecord) -> Finding {
     let run = preflight.run;
     let version = taken.version.as_ref();
-    let by = version.map(|it| format!(" by {it}")).unwrap_or_default();
+    let by = version.map_or_default(|it| format!(" by {it}"));
     let saved = format!(
         "already saved to {} at index {}{by}",
         taken.file, taken.index

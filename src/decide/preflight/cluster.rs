@@ -153,8 +153,7 @@ pub(super) fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Fi
                 lock.operation,
                 lock.message
                     .as_ref()
-                    .map(|message| format!(": {message}"))
-                    .unwrap_or_default()
+                    .map_or_default(|message| format!(": {message}"))
             ),
         )
         .steps([if lock.may_be_taken_over() {

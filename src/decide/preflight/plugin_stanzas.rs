@@ -102,8 +102,7 @@ pub(super) fn next_settings(preflight: &Preflight<'_>) -> PluginSettings {
         .survey
         .servers()
         .first()
-        .map(|it| it.next.plugin_settings.clone())
-        .unwrap_or_default()
+        .map_or_default(|it| it.next.plugin_settings.clone())
 }
 
 pub(super) fn declare(preflight: &Preflight<'_>, plugin: &Plugin) -> Vec<NextStep> {

@@ -130,7 +130,7 @@ impl Healthy {
             kube_nodes: Fact::Known(None),
             free_bytes: Fact::Known(None),
             last_snapshot_bytes: None,
-            certificate: certificate(start() + Duration::from_secs(86_400)),
+            certificate: certificate(start() + Duration::from_hours(24)),
             ..Survey::unread(world.observed.clone())
         };
         Self {

@@ -431,9 +431,7 @@ fn return_to_old_files(repair: &Repair, cluster: &ClusterRef) -> Vec<NextStep> {
     } else {
         None
     };
-    let image = old
-        .map(|it| format!("set the image {it} again, and "))
-        .unwrap_or_default();
+    let image = old.map_or_default(|it| format!("set the image {it} again, and "));
     steps.extend(can_return.then(|| {
         NextStep::note(format!(
             "After swapping the files of all servers, {image}delete all pods together"

@@ -209,9 +209,7 @@ pub(super) fn revert(
     let tag = tag.and_then(|it| tag_to_restore(it, view));
     let release = release(view)
         .filter(|it| tag.is_some() || Store::of(&it.server.next).as_ref() != Some(store));
-    release
-        .map(|it| it.configure(purpose, store, tag))
-        .unwrap_or_default()
+    release.map_or_default(|it| it.configure(purpose, store, tag))
 }
 
 /// The steps that run the server on the source. They also work while it exits on a lock.

@@ -42,7 +42,7 @@ impl PodDeletion {
         let names = |set: &Workload| set.pods.iter().map(name).collect::<Vec<_>>();
         let released = |pool: &Pool, to| {
             let set = observed.workload(*pool);
-            set.map(|it| released_by(it, to)).unwrap_or_default()
+            set.map_or_default(|it| released_by(it, to))
         };
         let is_upgrading = (observed.cluster.known()).is_some_and(|it| it.status.upgrade.is_some());
         let pods = match action {

@@ -13,7 +13,7 @@ use crate::{
 
 /// A trial downloads a snapshot and starts a pod, which is too much for every run of a timer.
 const HOUR: Duration = Duration::from_secs(3600);
-const DAY: Duration = Duration::from_secs(24 * 3600);
+const DAY: Duration = Duration::from_hours(24);
 
 /// The secret that a trial can check. That needs a snapshot.
 pub(crate) fn secret(observed: &Observation, servers: &[Server]) -> SealSecret {

@@ -134,7 +134,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                 // The repair has no record yet, so no later run would delete this pod.
                 let _ = self.remove_helper(volume).await;
             }
-            Ok::<_, PortError>(result?.map(|it| it.output).unwrap_or_default())
+            Ok::<_, PortError>(result?.map_or_default(|it| it.output))
         };
         let in_server = self.usage_in_server(volume, view).await;
         let usage = async {

@@ -370,7 +370,7 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
         lease: &Ownership,
     ) -> Result<Repair, Failure> {
         let snapshot = self.settings.request.snapshot.as_ref();
-        let contents = snapshot.map(|it| it.contents.clone()).unwrap_or_default();
+        let contents = snapshot.map_or_default(|it| it.contents.clone());
         let mut memory = Memory {
             contents,
             has_saved: self.has_saved.get(),

@@ -17,16 +17,16 @@ use crate::{
 const TIMES: u32 = 40;
 
 /// How long an action may keep failing or timing out.
-const REFUSED: Duration = Duration::from_secs(5 * 60);
+const REFUSED: Duration = Duration::from_mins(5);
 
 /// How long an eviction may keep failing. This is longer than `REFUSED`, because a disruption
 /// budget may be waiting for an unrelated pod.
-const EVICTION_REFUSED: Duration = Duration::from_secs(10 * 60);
+const EVICTION_REFUSED: Duration = Duration::from_mins(10);
 
 /// The longest gap between two failures that count as one streak. It exceeds the two minutes after
 /// which a conflicting eviction is retried (`AFTER_CONFLICTING_EVICTION`). A longer gap means that
 /// no retry was needed: the earlier attempt had succeeded, and only its response was lost.
-const APART: Duration = Duration::from_secs(3 * 60);
+const APART: Duration = Duration::from_mins(3);
 
 /// The successes and failures of each action in one run. An action's success clears its failures;
 /// other actions and waits do not.

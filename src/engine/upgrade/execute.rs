@@ -33,7 +33,7 @@ use crate::{
 };
 
 /// How long to retry adding a snapshot to the run record.
-const RECORDED: Duration = Duration::from_secs(2 * 60);
+const RECORDED: Duration = Duration::from_mins(2);
 
 /// The context needed to perform an action.
 pub(super) struct Act<'a, K, B, C> {

@@ -139,8 +139,7 @@ fn status_of(status: &Value) -> Result<ClusterStatus, PortError> {
         conditions: status
             .get("conditions")
             .and_then(Value::as_array)
-            .map(|all| all.iter().filter_map(condition_of).collect())
-            .unwrap_or_default(),
+            .map_or_default(|all| all.iter().filter_map(condition_of).collect()),
     })
 }
 
@@ -156,12 +155,11 @@ fn upgrade_of(upgrade: &Value) -> Option<UpgradeStatus> {
         completed_pods: upgrade
             .get("completedPods")
             .and_then(Value::as_array)
-            .map(|pods| {
+            .map_or_default(|pods| {
                 pods.iter()
                     .filter_map(|pod| u32::try_from(pod.as_u64()?).ok())
                     .collect()
-            })
-            .unwrap_or_default(),
+            }),
         failure_reason: text(upgrade, "/failure/reason")
             .or_else(|| text(upgrade, "/lastErrorReason")),
         failure_message: raw(upgrade, "/failure/message")
@@ -193,7 +191,7 @@ fn condition_of(condition: &Value) -> Option<Condition> {
         kind: text(condition, "/type")?,
         status: text(condition, "/status")?,
         reason: text(condition, "/reason").unwrap_or_default(),
-        message: raw(condition, "/message").map(clean).unwrap_or_default(),
+        message: raw(condition, "/message").map_or_default(clean),
         observed_generation: condition.get("observedGeneration").and_then(Value::as_i64),
     })
 }

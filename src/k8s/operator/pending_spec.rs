@@ -59,9 +59,7 @@ impl<C: Clock + 'static> Kube<C> {
             .first()
             .map(|it| &it.next)
             .filter(|it| !it.is_partial());
-        self.last_object()
-            .map(|it| of(&it, config))
-            .unwrap_or_default()
+        self.last_object().map_or_default(|it| of(&it, config))
     }
 
     /// The fields that had changed when this process last saw the operator paused.
@@ -69,8 +67,7 @@ impl<C: Clock + 'static> Kube<C> {
         self.last_paused
             .borrow()
             .as_ref()
-            .map(|it| of(it, None))
-            .unwrap_or_default()
+            .map_or_default(|it| of(it, None))
     }
 }
 

@@ -259,7 +259,7 @@ mod tests {
             (forbidden(), Missing, None, None, (OpenBao, None)),
         ];
         for (at, (old, new, owner, wanted, expected)) in cases.into_iter().enumerate() {
-            let sets = owner.map(|group| set(group, &none)).unwrap_or_default();
+            let sets = owner.map_or_default(|group| set(group, &none));
             let profile = choose(&[(OpenBao, old), (KubeBao, new)], &sets, wanted);
             assert_eq!((profile.group, profile.migration), expected, "case {at}");
         }

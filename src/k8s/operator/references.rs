@@ -189,7 +189,7 @@ mod tests {
 
     fn listed(spec: &Value) -> Vec<String> {
         let text = |it: Reference| {
-            let namespace = it.namespace.map(|it| it + "/").unwrap_or_default();
+            let namespace = it.namespace.map_or_default(|it| it + "/");
             format!("{:?} {namespace}{}", it.kind, it.name)
         };
         of(spec, "prod").into_iter().map(text).collect()

@@ -278,7 +278,7 @@ pub(super) fn of_config(server: &Server) -> Vec<Change> {
         .running
         .as_ref()
         .filter(|it| !it.is_partial() && !next.is_partial());
-    running.map(|it| of_settings(it, next)).unwrap_or_default()
+    running.map_or_default(|it| of_settings(it, next))
 }
 
 pub(super) fn of_settings(running: &ServerConfig, next: &ServerConfig) -> Vec<Change> {

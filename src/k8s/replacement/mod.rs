@@ -83,10 +83,7 @@ pub(super) struct Comparison {
 }
 
 fn template(set: &StatefulSet) -> PodTemplateSpec {
-    set.spec
-        .as_ref()
-        .map(|it| it.template.clone())
-        .unwrap_or_default()
+    set.spec.as_ref().map_or_default(|it| it.template.clone())
 }
 
 fn revision(pod: &Pod) -> &str {
@@ -354,9 +351,7 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
         let spec = set
             .as_ref()
             .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
-        Ok(spec
-            .map(|it| self.probes_of(server, it))
-            .unwrap_or_default())
+        Ok(spec.map_or_default(|it| self.probes_of(server, it)))
     }
 
     async fn liveness_window(

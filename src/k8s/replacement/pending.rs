@@ -131,11 +131,7 @@ impl<C: Clock + 'static> Kube<C> {
                 pod,
                 template,
                 config: of_config(server),
-                copy: server
-                    .running
-                    .as_ref()
-                    .map(|it| it.copy)
-                    .unwrap_or_default(),
+                copy: server.running.as_ref().map_or_default(|it| it.copy),
                 is_config_newer: server
                     .running
                     .as_ref()

@@ -262,7 +262,7 @@ fn with_pod(mut config: ServerConfig, server: &Container, spec: Option<&PodSpec>
         config.plugin_settings.folder = plugins::folder(directory, server, spec);
     }
     config.liveness_limit = liveness::silence_limit(server);
-    config.scripts = spec.map(scripts::of).unwrap_or_default();
+    config.scripts = spec.map_or_default(scripts::of);
     config
 }
 

@@ -82,8 +82,7 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
         revision: pod
             .labels()
             .get("controller-revision-hash")
-            .map(text)
-            .unwrap_or_default(),
+            .map_or_default(text),
         created: pod.creation_timestamp().map(|time| time.0),
         terminating: pod.metadata.deletion_timestamp.is_some(),
         ready: ready.is_some_and(|ready| ready.status == "True"),
@@ -108,7 +107,7 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
             .and_then(|container| container.state.as_ref())
             .map_or(ContainerState::Absent, container_state),
         container_ready: container.is_some_and(|container| container.ready),
-        restarts: container.map(restarts).unwrap_or_default(),
+        restarts: container.map_or_default(restarts),
         other_containers: other_containers(pod),
         unmet_gates: unmet_gates(pod),
         disruption: condition(status, "DisruptionTarget")

@@ -134,21 +134,19 @@ pub(crate) fn parse<'a>(
         replicas,
         strategy: strategy(spec.update_strategy.as_ref()),
         ordered_ready: spec.pod_management_policy.as_deref() != Some("Parallel"),
-        retention: (spec.persistent_volume_claim_retention_policy.as_ref())
-            .map(|policy| ClaimRetention {
+        retention: (spec.persistent_volume_claim_retention_policy.as_ref()).map_or_default(
+            |policy| ClaimRetention {
                 when_scaled: ClaimPolicy::parse(policy.when_scaled.as_deref()),
                 when_deleted: ClaimPolicy::parse(policy.when_deleted.as_deref()),
-            })
-            .unwrap_or_default(),
+            },
+        ),
         image: image(set),
         current_revision: status
             .and_then(|status| status.current_revision.as_deref())
-            .map(|revision| sanitized(revision, LONGEST))
-            .unwrap_or_default(),
+            .map_or_default(|revision| sanitized(revision, LONGEST)),
         update_revision: status
             .and_then(|status| status.update_revision.as_deref())
-            .map(|revision| sanitized(revision, LONGEST))
-            .unwrap_or_default(),
+            .map_or_default(|revision| sanitized(revision, LONGEST)),
         template_by: template_by(set),
         is_managed_by_baoctl: is_managed_by_baoctl(set),
         grace_seconds: template

@@ -48,7 +48,7 @@ impl PodClients {
             .args
             .windows(3)
             .find(|it| it[1] == "--" && it[2] == "bao");
-        let mut flags = start.map(|it| self.flags(&it[0])).unwrap_or_default();
+        let mut flags = start.map_or_default(|it| self.flags(&it[0]));
         flags.retain(|it| !command.args.contains(it));
         command.args(flags)
     }

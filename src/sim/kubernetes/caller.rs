@@ -107,7 +107,7 @@ impl Rights {
     /// Limits a user to a role, which replaces an earlier one of the same scope.
     pub(super) fn bind(&mut self, user: &str, role: Role) {
         let earlier = self.bound.take().filter(|(bound, _)| bound == user);
-        let mut roles = earlier.map(|(_, roles)| roles).unwrap_or_default();
+        let mut roles = earlier.map_or_default(|(_, roles)| roles);
         roles.retain(|other| other.namespace.is_some() != role.namespace.is_some());
         roles.push(role);
         self.bound = Some((user.to_owned(), roles));

@@ -115,8 +115,7 @@ impl Owners {
         self.0
             .iter()
             .find(|owner| owner.writer.same(writer))
-            .map(|owner| owner.fields.clone())
-            .unwrap_or_default()
+            .map_or_default(|owner| owner.fields.clone())
     }
 
     /// The fields that all other writers own.

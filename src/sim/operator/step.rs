@@ -169,8 +169,7 @@ fn finalise(client: &Client<'_>, shape: &Shape, pass: &mut Pass) {
     }
     let version = client
         .resource()
-        .map(|object| object["spec"]["version"].clone())
-        .unwrap_or_default();
+        .map_or_default(|object| object["spec"]["version"].clone());
     pass.status.remove("upgrade");
     pass.status.insert("currentVersion".to_owned(), version);
     pass.progress = true;

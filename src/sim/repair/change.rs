@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{NAMESPACE, NEW_VERSION, PODS, claim_of, key, shell};
 use crate::sim::{kubernetes::Kind, world::World};
 
-const DAY: Duration = Duration::from_secs(25 * 3600);
+const DAY: Duration = Duration::from_hours(25);
 const WRITE_INTERVAL: Duration = Duration::from_secs(3);
 /// How long clients write after any change, so that the checker can detect lost data.
 const WRITE_PERIOD: Duration = Duration::from_secs(40);

@@ -114,7 +114,7 @@ impl Servers {
             None
         };
         let list = self.volume(node).log.configuration();
-        let members = list.map(|list| list.members.as_slice()).unwrap_or_default();
+        let members = list.map_or_default(|list| list.members.as_slice());
         let servers: Vec<Value> = members
             .iter()
             .map(|member| {
@@ -133,7 +133,7 @@ impl Servers {
 
     fn change(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {
         let body: Result<ServerId, _> = serde_json::from_slice(asked.request.body());
-        let id = body.map(|body| body.server_id).unwrap_or_default();
+        let id = body.map_or_default(|body| body.server_id);
         if id.is_empty() {
             return Outcome::quick(self.refuse(node, 400, "no server id provided"));
         }

@@ -24,7 +24,7 @@ const TTL: Duration = Duration::from_secs(3600);
 /// A token created by an administrator, for clusters that baoctl does not log in to with a role.
 pub const GIVEN: &str = "s.given00000000000000000000";
 /// The TTL of the administrator's token, which is OpenBao's default maximum.
-const GIVEN_TTL: Duration = Duration::from_secs(768 * 3600);
+const GIVEN_TTL: Duration = Duration::from_hours(768);
 /// The prefix of the JWTs that the simulated Kubernetes issues.
 const JWT: &str = "sim-jwt.";
 
@@ -334,7 +334,7 @@ impl Servers {
     /// under `data`.
     pub(super) fn capabilities_self(&mut self, node: usize, asked: &Asked<'_>) -> Outcome {
         let asked: Result<Paths, _> = serde_json::from_slice(asked.request.body());
-        let paths = asked.map(|asked| asked.paths).unwrap_or_default();
+        let paths = asked.map_or_default(|asked| asked.paths);
         if paths.is_empty() {
             return Outcome::quick(self.refuse(node, 400, "paths must be supplied"));
         }

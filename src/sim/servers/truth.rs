@@ -99,7 +99,7 @@ impl Servers {
         let nodes = shown.map(|place| self.node_truth(place)).collect();
         let newest = self.newest();
         let volume = newest.map(|place| &self.volumes[place]);
-        let log = volume.map(|volume| volume.log.clone()).unwrap_or_default();
+        let log = volume.map_or_default(|volume| volume.log.clone());
         let members = log.configuration().cloned().unwrap_or_default();
         let serving = self.serving().filter(|node| self.has_quorum(*node));
         let held: Vec<u64> = members

@@ -54,10 +54,7 @@ pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io
             or_dash(member.strategy.map(|it| it.name().to_owned())),
             or_dash(member.from.as_ref().map(ToString::to_string)),
             report.words(member.state).to_owned(),
-            member
-                .seconds
-                .map(|it| format!("{it} s"))
-                .unwrap_or_default(),
+            member.seconds.map_or_default(|it| format!("{it} s")),
             member.snapshot.clone().unwrap_or_default(),
         ]
     }));
@@ -73,8 +70,7 @@ pub(crate) fn table(out: &mut dyn Write, look: Look, report: &FleetReport) -> io
     let to = report
         .to
         .as_ref()
-        .map(|to| format!("target {to}: "))
-        .unwrap_or_default();
+        .map_or_default(|to| format!("target {to}: "));
     let tone = if report.exit_code == ExitCode::Ok {
         Tone::Strong
     } else {

@@ -129,7 +129,7 @@ fn the_input_page_lists_every_variable() {
 /// What the terminal of a real scenario showed when a command had exited.
 fn screen(recording: &str) -> String {
     let size = |it| std::num::NonZero::new(it).expect("a size");
- let mut terminal = vt100::Parser::new(size(500), size(100), 0);
+    let mut terminal = vt100::Parser::new(size(500), size(100), 0);
     let file = fs::File::open(path(&format!(
         "tests/it/fixtures/manual/{recording}.txt.gz"
     )));

@@ -194,7 +194,7 @@ async fn serve(
 ) {
     let acceptor = config.map(|config| TlsAcceptor::from(Arc::new(config)));
     let script = Arc::new(Mutex::new(script.iter().copied()));
-    for number in 1.. {
+    for number in 1..usize::MAX {
         let (socket, _) = listener.accept().await.expect("a connection");
         let acceptor = acceptor.clone();
         let script = Arc::clone(&script);

@@ -83,7 +83,6 @@ fn route(
     };
     let pod = path.rsplit('/').next().unwrap_or_default();
     thread::sleep(pods.delay);
-    #[expect(clippy::result_large_err, reason = "tungstenite's signature")]
     let accept = |_: &Request, mut response: Response| {
         let protocol = "v4.channel.k8s.io".parse().expect("a header");
         response

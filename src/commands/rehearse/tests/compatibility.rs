@@ -70,7 +70,7 @@ impl Cluster {
         if record.get("lastHalt").is_some() {
             assert_eq!(ended, Ended::With(ExitCode::Halted), "{}", case.scenario);
             // The fault ends, and the StatefulSet controller's backoff after it.
-            cluster.wait(Duration::from_secs(10 * 60));
+            cluster.wait(Duration::from_mins(10));
         } else if record.get("hasStoppedEarly").is_some() {
             assert_eq!(ended, Ended::With(ExitCode::Paused), "{}", case.scenario);
         } else {

@@ -260,7 +260,7 @@ fn a_slow_start_and_a_wait_for_keys_get_no_warning() {
 fn a_server_that_flaps_does_not_restart_the_deadline() {
     let mut cluster = operator();
     let flapping = std::cell::OnceCell::new();
-    let end = cluster.world.lock().now() + Duration::from_secs(1200);
+    let end = cluster.world.lock().now() + Duration::from_mins(20);
     cluster.meanwhile = Some(Box::new(move |world| {
         if let Some(pod) = terminating(world)
             && flapping.get().is_none()

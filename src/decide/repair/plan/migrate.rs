@@ -95,8 +95,7 @@ impl<'a> Draft<'a> {
             directory: server
                 .next
                 .data_location()
-                .map(|it| it.directory)
-                .unwrap_or_default(),
+                .map_or_default(|it| it.directory),
             path: destination.path,
             has_data: false,
             ..root
@@ -150,10 +149,7 @@ impl<'a> Draft<'a> {
             .hint(IN_HA_MODE));
         };
         self.volumes.push(Volume {
-            directory: next
-                .data_location()
-                .map(|it| it.directory)
-                .unwrap_or_default(),
+            directory: next.data_location().map_or_default(|it| it.directory),
             path: store.path.clone(),
             ..root
         });

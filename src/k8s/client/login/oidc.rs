@@ -159,7 +159,7 @@ fn form(fields: &[(&str, &str)]) -> String {
 /// the description can contain the refresh token.
 fn refused(wanted: &str, status: StatusCode, response: &Value) -> String {
     let code = response["error"].as_str().map(clean);
-    let code = code.map(|code| format!(", {code}")).unwrap_or_default();
+    let code = code.map_or_default(|code| format!(", {code}"));
     format!("the identity provider did not return {wanted} ({status}{code})")
 }
 

@@ -188,9 +188,7 @@ fn a_scan_lists_only_initialized_stores() {
             .stores
             .into_iter();
         stores
-            .map(|it| {
-                it.store.argument() + &it.version.map(|it| format!(" {it}")).unwrap_or_default()
-            })
+            .map(|it| it.store.argument() + &it.version.map_or_default(|it| format!(" {it}")))
             .collect()
     };
     write(&root, "raft-2/vault.db", "empty");

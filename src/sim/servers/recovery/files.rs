@@ -207,7 +207,7 @@ impl Servers {
         };
         disk.remove(PEERS);
         let data = self.volume(node).logged_data();
-        let kept = data.map(|it| it.writes.clone()).unwrap_or_default();
+        let kept = data.map_or_default(|it| it.writes.clone());
         self.recovery.history.push(Incident::Recovered { kept });
         if self.can_elect_among(&|it| it != pod) {
             self.recovery.history.push(Incident::SplitBrain(pod));

@@ -79,9 +79,7 @@ impl Api {
                 let kind = parts.headers.get(http::header::CONTENT_TYPE);
                 api.asked.lock().expect("no panic before").push(Asked {
                     line: format!("{} {}", parts.method, parts.uri),
-                    kind: kind
-                        .map(|kind| kind.to_str().expect("text").to_owned())
-                        .unwrap_or_default(),
+                    kind: kind.map_or_default(|kind| kind.to_str().expect("text").to_owned()),
                     body: serde_json::from_slice(&bytes).unwrap_or(Value::Null),
                 });
                 let answer = api.answers.lock().expect("no panic before").pop_front();

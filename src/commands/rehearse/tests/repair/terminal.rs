@@ -130,8 +130,7 @@ impl Terminal {
                     is_new && result.warnings.iter().any(|it| it.contains(NEW_VERSION));
                 (printed.error, printed.steps) = result
                     .error
-                    .map(|it| (it.message, it.next_steps))
-                    .unwrap_or_default();
+                    .map_or_default(|it| (it.message, it.next_steps));
                 printed.steps.extend(result.next_steps);
                 printed.code = Some(result.exit_code);
                 self.note(format!("exit {:?}: {}", result.exit_code, printed.error));
