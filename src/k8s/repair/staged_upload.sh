@@ -4,7 +4,8 @@
 # Standard input has the snapshot, and then a line with the token. baoctl sends that line after
 # this script has printed "verified", so a copy that outlives baoctl is never uploaded.
 set -eu
-exec 2>&1
+# containerd closes standard input as soon as an output is closed, so this keeps the original open.
+exec 5>&2 2>&1
 directory=$1 size=$2 checksum=$3 force=$4
 shift 4
 
@@ -36,7 +37,7 @@ bao operator raft snapshot restore -force="$force" "$@" /dev/fd/3 &
 upload=$!
 # Like a direct upload, this one ends with baoctl's connection.
 exec 4<&0
-{ read -r _ <&4 || kill "$upload"; } >/dev/null 2>&1 3>&- &
+{ read -r _ <&4 || kill "$upload"; } >/dev/null 2>&1 3>&- 5>&- &
 status=0
 wait "$upload" || status=$?
 kill $! 2>/dev/null || true

@@ -29,11 +29,8 @@ def _start(case: Case, file: Path, *flags: str) -> Baoctl:
     """Start a restore, and return it while it copies the snapshot into a pod."""
     run = case.start(*case.words("restore", file, *flags))
 
-    def is_copying() -> bool:
-        check(run.running, f"the restore has ended early: {run.account()}")
-        return bool(" sent" in run.stderr and _copies(case))
-
-    until(is_copying, 400, "baoctl copies the snapshot", every=1)
+    until(lambda: not run.running or (" sent" in run.stderr and _copies(case)), 400, "baoctl copies the file", every=1)
+    check(run.running, f"the restore has ended early: {run.account()}")
     return run
 
 
