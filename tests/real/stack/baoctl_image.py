@@ -28,7 +28,7 @@ def write(stream: BinaryIO, scratch: Path) -> None:
     if [keyword for keyword, _ in lines] != _SUPPORTED or instructions["ARG"] != "BASE=scratch":
         raise StackError(f"{_CONTAINERFILE} must have an empty base and exactly the instructions {_SUPPORTED}")
     files = {instructions["COPY"].split()[1]: program.path()}
-    files |= {library: Path(library) for library in _shared_libraries(program.path())}
+    files |= _shared_libraries(program.path())
     entries = [{"name": name.lstrip("/"), "file": source} for name, source in files.items()]
     layers = [oci.write_layer(scratch / "baoctl.tar", entries)]
     entrypoint = json.loads(instructions["ENTRYPOINT"])
@@ -48,7 +48,9 @@ def _write_renamed(stream: BinaryIO, archive: Path) -> None:
             copy.addfile(member, content)
 
 
-def _shared_libraries(binary: Path) -> list[str]:
-    """Return the loader and the libraries that a binary needs. A static binary has none."""
+def _shared_libraries(binary: Path) -> dict[str, Path]:
+    """Return the loader and the libraries that a binary needs, by their path in the image. A static binary has none."""
     listing = subprocess.run(["ldd", binary], capture_output=True, text=True).stdout
-    return re.findall(r"(/\S+) \(0x", listing)
+    # The image has no ld.so.cache, so a library must be in one of the loader's default directories.
+    found = re.findall(r"(=> )?(/\S+) \(0x", listing)
+    return {f"/lib/{Path(path).name}" if is_library else path: Path(path) for is_library, path in found}
