@@ -1,10 +1,10 @@
 # What baoctl knows about OpenBao releases. docs/reference/version-data.md describes the format.
 #
 # "Release notes" are the files in website/content/community/release-notes of
-# github.com/openbao/openbao, at commit 418d28a. "Changelog" is its CHANGELOG.md at v2.6.2.
+# github.com/openbao/openbao, at commit 3004a9d. "Changelog" is its CHANGELOG.md at v2.6.2.
 apiVersion: baoctl.openbao.org/v1
 kind: VersionData
-asOf: 2026-11-19
+asOf: 2027-01-02
 
 releases:
   - versions: [2.0.0, 2.0.1, 2.0.2, 2.0.3, 2.1.0, 2.1.1, 2.2.0, 2.2.1, 2.2.2, 2.3.1, 2.3.2]
@@ -13,7 +13,7 @@ releases:
     source: Changelog
   - versions: [2.6.0, 2.6.1, 2.6.2, 2.6.3, 2.6.4, 2.6.5, 2.6.6]
     source: Release notes of 2.6
-  - versions: [2.7.0, 2.7.1, 2.7.2, 2.7.3]
+  - versions: [2.7.0, 2.7.1, 2.7.2, 2.7.3, 2.7.4]
     source: Release notes of 2.7
 
 # 2.7 rewrites the built-in policy response-wrapping, and an older server then fails its setup.
@@ -154,3 +154,7 @@ advisories:
   - ids: [GHSA-fgmw-h9wp-wc7g, GHSA-h8fh-pmch-cjww]
     fixedIn: [2.6.6, 2.7.3]
     source: Release notes of 2.6.6 and 2.7.3
+  - ids: [GHSA-6746-jjxj-w8mv, GHSA-vpjc-grhc-rqh6, GHSA-w9fh-5cq3-gq56, GHSA-xjrm-7q3h-qvj3,
+          GHSA-g232-fw5f-824v, GHSA-cqgp-rm3g-rc9g, GHSA-p9wc-mwjq-cj66]
+    fixedIn: [2.7.4]
+    source: Release notes of 2.7.4. No release of 2.6 has these fixes

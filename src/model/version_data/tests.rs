@@ -14,22 +14,22 @@ fn v(text: &str) -> Version {
 }
 
 #[test]
-fn each_minor_version_has_its_own_first_fixed_release() {
+fn the_first_fixed_release_has_every_known_fix() {
     let data = VersionData::built_in();
     for (version, advisories, fixed) in [
-        ("2.6.2", 20, Some("2.6.6")),
-        ("2.6.3", 11, Some("2.6.6")),
-        ("2.6.5", 2, Some("2.6.6")),
-        ("2.7.0-beta20260909", 20, Some("2.7.3")),
-        ("2.7.0", 11, Some("2.7.3")),
-        ("2.7.2-ubi", 2, Some("2.7.3")),
-        ("2.5.5", 26, Some("2.6.6")),
-        ("2.7.3+hsm", 0, None),
+        ("2.6.2", 27, Some("2.7.4")),
+("2.6.3", 18, Some("2.7.4")),
+("2.6.6", 7, Some("2.7.4")),
+("2.7.0-beta20260909", 27, Some("2.7.4")),
+("2.7.0", 18, Some("2.7.4")),
+("2.7.2-ubi", 9, Some("2.7.4")),
+("2.5.5", 33, Some("2.7.4")),
+("2.7.4+hsm", 0, None),
     ] {
         assert_eq!(data.advisories(&v(version)).len(), advisories, "{version}");
         assert_eq!(data.first_fixed(&v(version)), fixed.map(v).as_ref());
     }
-    assert!(data.advisories(&v("2.6.6")).is_empty());
+    
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn a_version_after_the_last_release_of_its_minor_version_is_not_covered() {
     for known in ["1.14.0", "2.4.2", "2.6.6", "2.7.0-rc1", "2.7.3-ubi"] {
         assert!(data.covers(&v(known)), "{known}");
     }
-    for newer in ["2.5.6", "2.6.7", "2.7.4", "2.8.0-beta1", "3.0.0"] {
+    for newer in ["2.5.6", "2.6.7", "2.7.5", "2.8.0-beta1", "3.0.0"] {
         assert!(!data.covers(&v(newer)), "{newer}");
     }
     let data = with_rows("releases: [{ versions: [2.9.1], source: s }]");
@@ -126,5 +126,5 @@ fn the_example_in_the_manual_is_valid() {
     let (_, rest) = page.split_once("```yaml\n").expect("an example");
     let (example, _) = rest.split_once("```").expect("its end");
     let data = VersionData::with_file(Path::new("f"), example).expect("valid");
-    assert_eq!(data.advisories(&v("2.7.3")), ["GHSA-xxxx-xxxx-xxxx"]);
+    assert_eq!(data.advisories(&v("2.7.4")), ["GHSA-xxxx-xxxx-xxxx"]);
 }

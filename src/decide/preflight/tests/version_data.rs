@@ -37,15 +37,15 @@ fn findings_show_the_date_of_the_version_data_and_unknown_versions_warn() {
             "2.7.2",
             "version.vulnerable",
             Verdict::Warn,
-            "GHSA-fgmw-h9wp-wc7g",
+            "9 advisories",
         ),
         (
             "2.6.2",
             "version.vulnerable",
             Verdict::Warn,
-            "20 advisories, including code execution",
+            "27 advisories, including code execution",
         ),
-        ("2.7.3", "version.vulnerable", Verdict::Pass, "no known"),
+        ("2.7.4", "version.vulnerable", Verdict::Pass, "no known"),
         (
             "2.7.3",
             "version.one-way-pair",
@@ -59,8 +59,7 @@ fn findings_show_the_date_of_the_version_data_and_unknown_versions_warn() {
             "knows nothing about 2.8.0",
         ),
         (
-            "2.7.4",
-            "version.one-way-pair",
+            "2.7.5", "version.one-way-pair",
             Verdict::Warn,
             "is untested",
         ),
