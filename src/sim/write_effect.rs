@@ -150,7 +150,7 @@ impl World {
             && !before.recorded
             && path.contains("/statefulsets/")
             && self
-                .effects(request.method(), &path, view, before)
+                .effects(request, view, before)
                 .iter()
                 .all(|it| matches!(it, WriteEffect::Partition { .. }));
         if is_pause || path.ends_with("/serviceaccounts") || only_annotates_pod(request) {
@@ -159,7 +159,7 @@ impl World {
         let conditional = is_conditional(request) || makes(request, before);
         let now = self.now();
         self.oracle.allow_discarding(self.disposable_sets());
-        for effect in self.effects(request.method(), &path, view, before) {
+        for effect in self.effects(request, view, before) {
             self.oracle.wrote(&effect, conditional, view, now);
         }
     }
@@ -179,20 +179,16 @@ impl World {
         blue.into_iter().chain(green).cloned().collect()
     }
 
-    fn effects(
-        &self,
-        method: &Method,
-        path: &str,
-        view: &View,
-        before: &Before,
-    ) -> Vec<WriteEffect> {
+    fn effects(&self, request: &Request<Bytes>, view: &View, before: &Before) -> Vec<WriteEffect> {
+        let method = request.method();
+        let path = request.uri().path();
         let name = path.rsplit('/').next().unwrap_or_default();
         if let Some(rest) = path.strip_suffix("/eviction") {
             return released(rest.rsplit('/').next().unwrap_or_default(), view);
         }
         if self.sets.len() > 1
             && let Some(effect) = self
-                .blue_green_effect(method, path, view)
+                .blue_green_effect(request, view)
                 .or_else(|| self.reshaped(before))
         {
             return vec![effect];
@@ -244,10 +240,10 @@ impl World {
     }
 
     /// Classifies the writes that only a blue/green upgrade makes.
-    fn blue_green_effect(&self, method: &Method, path: &str, view: &View) -> Option<WriteEffect> {
-        let mut parts = path.rsplit('/');
-        let name = parts.next()?;
-        if method == Method::DELETE {
+    fn blue_green_effect(&self, request: &Request<Bytes>, view: &View) -> Option<WriteEffect> {
+        let path = request.uri().path();
+        let name = path.rsplit('/').next()?;
+        if request.method() == Method::DELETE {
             if path.contains("/persistentvolumeclaims/") {
                 let pod = name.split_once('-').map_or(name, |(_, pod)| pod).to_owned();
                 return Some(WriteEffect::Unclaimed { pod });
@@ -271,11 +267,10 @@ impl World {
                 _ => None,
             };
         }
-        if name == "scale" {
-            let set = parts.next()?.to_owned();
-            let key = Key::new(Kind::StatefulSet, &self.namespace, &set);
-            let emptied = self.kubernetes.set_now(&key)?.replicas == 0;
-            return emptied.then_some(WriteEffect::Emptied { set });
+        let body: Value = serde_json::from_slice(request.body()).unwrap_or_default();
+        if path.contains("/statefulsets/") && body["spec"]["replicas"] == 0 {
+            let set = name.to_owned();
+            return Some(WriteEffect::Emptied { set });
         }
         let selected = self.selected();
         if path.contains("/services/") && selected != view.selected {

@@ -11,7 +11,7 @@ use crate::{
         operator::{migration, restore_lock},
         run_choice::Refusal,
     },
-    model::{
+    model::{ platform::ApiGroup,
         advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
         cluster::Cluster,
@@ -122,6 +122,14 @@ pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
         return Ok(());
     };
     let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
+    // Operator 0.7.1 denies `scale`, which earlier ones allow without `--as-operator`.
+    let stop = if cluster.operator.group == ApiGroup::KubeBao {
+        kubectl("patch statefulset")
+            .arg(&set.name)
+            .merge_patch(&serde_json::json!({ "spec": { "replicas": 0 } }))
+    } else {
+        kubectl("scale statefulset").arg(&set.name).arg("--replicas=0")
+    };
     Err(Refusal::new(format!(
         "the read replicas in {} would keep serving the old data",
         set.name
@@ -133,11 +141,7 @@ pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
             .merge_patch(&serde_json::json!({ "spec": { "paused": true } })),
     )
     .run(
-        "Then stop them",
-        kubectl("scale statefulset")
-            .arg(&set.name)
-            .arg("--replicas=0"),
-    )
+        "Then stop them", stop)
     .hint("After the repair, give them new volumes before you unpause the operator"))
 }
 

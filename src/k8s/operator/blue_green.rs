@@ -64,6 +64,12 @@ pub(crate) fn write(
     if !stored.is_object() {
         *stored = json!({});
     }
+    // The operator would publish a leftover `greenVersion` as the version that the cluster runs.
+    if wanted.green_revision.is_none()
+        && let Some(fields) = stored.as_object_mut()
+    {
+        fields.retain(|it, _| !["greenVersion", "greenImage", "greenReplicas"].contains(&&**it));
+    }
     let present = values(&present);
     for ((field, value), (_, old)) in values(wanted).into_iter().zip(present) {
         if value == old {
@@ -174,6 +180,17 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn an_aborted_upgrade_leaves_nothing_of_green() {
+        let mut status = json!({ "blueGreen": {
+            "greenRevision": "25b560d2a1bef429", "greenVersion": "2.7.2", "greenImage": "i",
+            "greenReplicas": 3, "blueReplicas": 3,
+        }});
+        let plane = status.as_object_mut().expect("an object");
+        write(plane, &BlueGreenStatus::default()).expect("written");
+        assert_eq!(status, json!({ "blueGreen": { "blueReplicas": 3 } }));
+    }
 
     #[test]
     fn omitted_fields_get_the_crd_defaults() {

@@ -278,15 +278,9 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         replicas: u32,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        // Use the user's own identity, because the operator's admission policy does not restrict
-        // the scale subresource.
-        let path = statefulset_path(&self.reference.namespace, &workload.name) + "/scale";
-        let body = json!({
-            "metadata": { "resourceVersion": workload.resource_version.0 },
-            "spec": { "replicas": replicas },
-        });
-        let what = format!("statefulset {}", workload.name);
-        wire::patch::<Value>(&self.own, &what, &path, Patch::Merge, &body, mode)
+        // From 0.7.1, the operator denies the scale subresource to everyone (P13).
+        let body = json!({ "spec": { "replicas": replicas } });
+        self.write_locked::<Value>(&self.locked_set(workload), Patch::Merge, body, mode)
             .await
             .map(drop)
     }
@@ -301,13 +295,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
     }
 
     async fn delete_set(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
-        let object = LockedObject {
-            what: format!("statefulset {}", workload.name),
-            path: statefulset_path(&self.reference.namespace, &workload.name),
-            open: workload.maintenance,
-            version: Some(&workload.resource_version.0),
-        };
-        self.delete_locked(&object, &workload.uid, mode).await
+        self.delete_locked(&self.locked_set(workload), &workload.uid, mode).await
     }
 
     async fn delete_config(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError> {
@@ -350,6 +338,15 @@ impl<C: Clock + 'static> Colours for Kube<C> {
 }
 
 impl<C: Clock + 'static> Kube<C> {
+    fn locked_set<'a>(&self, workload: &'a Workload) -> LockedObject<'a> {
+        LockedObject {
+            what: format!("statefulset {}", workload.name),
+            path: statefulset_path(&self.reference.namespace, &workload.name),
+            open: workload.maintenance,
+            version: Some(&workload.resource_version.0),
+        }
+    }
+
     fn config_map<'a>(&self, name: &str, open: bool, version: Option<&'a str>) -> LockedObject<'a> {
         LockedObject {
             what: format!("configmap {name}"),

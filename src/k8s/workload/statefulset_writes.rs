@@ -135,7 +135,8 @@ impl<C: Clock + 'static> Kube<C> {
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let set = self.same_set(workload).await?;
-        if set.annotations().contains_key(MAINTENANCE_OURS) {
+        // From 0.7.1, the unpaused operator removes the maintenance annotation, but not baoctl's.
+        if workload.maintenance && set.annotations().contains_key(MAINTENANCE_OURS) {
             // One write is enough. The operator's admission policy looks for the maintenance
             // annotation on the stored object, so it allows the write that removes the annotation.
             let mut body = json!({

@@ -169,7 +169,7 @@ pub const NEEDS: &[Need] = &[
         .only(&[Operated, OwnWrites, Releases]),
     any("apps", SETS, &["patch"], UPGRADES, "for --set-image").only(&[SetsImage]),
     any("apps", SETS, &["create", "delete"], BLUE_GREEN, CREATE_GREEN).only(&[OwnWrites]),
-    any("apps", "statefulsets/scale", &["patch"], BLUE_GREEN, "to scale the blue or green StatefulSet"),
+    any("apps", SETS, &["patch"], BLUE_GREEN, "to scale the blue or green StatefulSet").only(&[OwnWrites]),
     any("", "pods", &["get", "list"], OBSERVE, "to read the pods"),
     any("", "pods", &["watch"], UPGRADES, "to read the pods"),
     any("", "pods/log", &["get"], OBSERVE, EXPLAIN),

@@ -2,7 +2,9 @@
 
 import json
 import shlex
+from functools import partial
 
+from fixture import policies
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -59,9 +61,9 @@ def self_init_login(ctx: Context) -> Entry:
     return healthy(case)
 
 
-def read_replicas(ctx: Context) -> Entry:
+def read_replicas(ctx: Context, operator: str = "since0.4") -> Entry:
     """The printed commands stop a read replica for a quorum recovery, and prepare its return."""
-    cluster, _ = built(ctx, VERSION, shape="since0.4")
+    cluster, _ = built(ctx, VERSION, shape=operator, read_replicas=1)
     case = Case(ctx, cluster)
     case.store(TEXT)
     arguments = (*case.lose_quorum(0), "--as-operator")
@@ -70,7 +72,7 @@ def read_replicas(ctx: Context) -> Entry:
         for step in remedies(case.run("repair quorum", *arguments, expect=expect)):
             Incident(case).run([step["command"]["program"], *step["command"]["args"]])
 
-    with locked(cluster, "since0.4"):
+    with policies.enforced(cluster) if operator == "0.7" else locked(cluster, operator):
         follow(3)
         until(
             lambda: "prod-read-0" not in ctx.stack.kubectl("-n", cluster.namespace, "get", "pods").stdout,
@@ -89,4 +91,5 @@ SCENARIOS = [
     Scenario("restore-erased-token", Stage.REPAIR, "the event stream of a restore, and how to undo it", erased_token),
     Scenario("restore-self-init-login", Stage.REPAIR, "a restore with the printed login", self_init_login),
     Scenario("repair-read-replicas", Stage.REPAIR, "a quorum recovery with a read replica", read_replicas),
+    Scenario("kubebao-read-replicas", Stage.KUBEBAO, "the same with operator 0.7", partial(read_replicas, operator="0.7")),
 ]

@@ -176,7 +176,7 @@ async fn patches_are_conditional_on_the_observed_resource_version() {
     );
     assert_eq!(
         asked[2].line,
-        format!("PATCH {GREEN_SET}/scale?fieldManager=baoctl")
+        format!("PATCH {GREEN_SET}?fieldManager=baoctl")
     );
     assert_eq!(
         asked[2].body,
