@@ -214,7 +214,7 @@ impl Default for AccessArgs {
 /// The value of `--connect`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
 pub enum ConnectChoice {
-    /// Connect directly if baoctl runs in a pod; otherwise use port forwarding
+    /// Connect directly if baoctl runs in a pod without a kubeconfig; otherwise use port forwarding
     #[default]
     Auto,
     /// Forward ports through the API server
