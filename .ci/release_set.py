@@ -9,7 +9,7 @@ from passes import Passes
 REQUIRED = {
     "whole groups and stages": "simulated config distribution ci conformance",
     "rolling and blue/green upgrades with the real operator, each with a kill and a pause": """
-        operator-status-rolling operator-status-bluegreen operator-declared operator-rolling-stuck
+        operator-status-rolling operator-status-bluegreen operator-declared
         operator-bluegreen-promoted operator-bluegreen-stuck operator-reverted operator-sync-halt operator-repair
         operator-doubts-*
     """,
@@ -18,11 +18,13 @@ REQUIRED = {
         kubebao-bg
     """,
     "the chart with one server and three, with Shamir and auto-unseal": """
-        doubts-one-server everyday-one-server everyday-three-shamir chart-rolling chart/chart-killed chart-keys-killed
+        doubts-one-server everyday-one-server everyday-three-shamir chart/chart-killed chart-keys-killed
         chart-within-2.7 checked-*
-        chart-imitation rolling-update-leader-1 rolling-update-killed guided-default guided-patch pipeline-chart
+        chart-imitation rolling-update-leader-1 rolling-update-killed guided-default
         seal-production trial-shamir replacement-one-server maintenance-journey fleet-terminal
     """,
+    "the manual's main jobs": "job-*",
+    "the history": "history-*",
     "the cure": "everyday-revert-* everyday-cure-* everyday-correction",
     "unattended runs": "gitops-* unattended-*",
     "each repair": """

@@ -37,11 +37,11 @@ on:
   workflow_dispatch:
 
 env:
-  # Preflight and upgrade take the same flags. An irreversible upgrade needs more:
-  #   --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/prod.snap
-  # Save the snapshot on storage that outlives the runner: a run that is resumed within
-  # an hour does not take another.
-  UPGRADE: --to 2.7.2
+  # Preflight and upgrade take the same flags. The irreversible upgrade to 2.7 needs more:
+  #   --to 2.7.2 --accept-one-way=2.7 --snapshot /snapshots/
+  # Mount that directory from storage that outlives the runner: a run that is resumed
+  # within an hour does not take another snapshot.
+  UPGRADE: --to 2.6.2
 
 permissions: {}
 

@@ -2,7 +2,7 @@
 # restarts the servers that it changes. The release and its StatefulSet are named `openbao`.
 #
 # Set up the runner, the environment `openbao` and KUBECONFIG as in gitlab-ci.yaml. You need:
-# - Your own image with baoctl, helm and a shell, preferably pinned by digest.
+# - The image with a shell (docs/guides/installation.md), built on a base that has Helm.
 # - The Role from `baoctl rbac openbao -n vault --kind statefulset` instead of the
 #   operator's, and permissions for Helm's own writes.
 # - The protected variable BAO_TOKEN, with a token that has the policy from
@@ -19,7 +19,7 @@
 # the pods fail, Helm restores the old template while some pods are already upgraded.
 upgrade:
   image: &image
-    name: registry.example.com/baoctl-and-helm:0.8.0
+    name: registry.example.com/baoctl:0.8.0-shell
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
   variables: &variables

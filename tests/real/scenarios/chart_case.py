@@ -20,7 +20,7 @@ _SECRET = {"value": "written before the upgrade"}
 
 def installed(ctx: Context, version: str = FROM, to: str = TO, **values: Any) -> ChartCluster:
     """Install a release without TLS, which is the chart's default, and store one secret in it."""
-    cluster, _ = built(ctx, version, to, make=build_chart, **{"tls": False, **values})
+    cluster, _ = built(ctx, version, to, **{"make": build_chart, "tls": False, **values})
     cluster.admin("POST", _SECRET_PATH, {"data": _SECRET})
     return cluster
 

@@ -28,14 +28,14 @@ _UPGRADE_FLAGS = ("--as-operator", "--yes")
 
 def rolling_stuck(ctx: Context) -> Entry:
     """Roll back a rolling upgrade that is stuck on a missing image, then move a second one to a valid version."""
-    with _under_load(ctx) as (cluster, beside):
-        _get_stuck(ctx, cluster)
+    with under_load(ctx) as (cluster, beside):
+        get_stuck(ctx, cluster)
         rollback = _baoctl(ctx, cluster, "upgrade rollback", "--take-over", *_UPGRADE_FLAGS)
         check(rollback.result["isRollback"] and len(rollback.result["replaced"]) == 1, str(rollback.result))
-        _check_settled(ctx, cluster, FROM)
-        _get_stuck(ctx, cluster)
+        check_settled(ctx, cluster, FROM)
+        get_stuck(ctx, cluster)
         corrected = _baoctl(ctx, cluster, "upgrade rolling", "--to", TO, "--take-over", *_UPGRADE_FLAGS)
-        _check_settled(ctx, cluster, TO)
+        check_settled(ctx, cluster, TO)
     return entry(FROM, TO, [rollback, corrected], beside)
 
 
@@ -45,11 +45,11 @@ def blue_green_stuck(ctx: Context) -> Entry:
     The operator deletes the failing green StatefulSet and starts over about every 16 seconds, so baoctl may
     also find no green StatefulSet, or the phase Idle.
     """
-    with _under_load(ctx, blue_green=True) as (cluster, beside):
+    with under_load(ctx, blue_green=True) as (cluster, beside):
         blue = _servers(cluster)
-        _get_stuck(ctx, cluster)
+        get_stuck(ctx, cluster)
         run = _baoctl(ctx, cluster, "upgrade abort", "--take-over", *_UPGRADE_FLAGS)
-        _check_settled(ctx, cluster, FROM)
+        check_settled(ctx, cluster, FROM)
         check(_servers(cluster) == blue, "a blue pod was restarted")
         claims = sorted(claim["metadata"]["name"] for claim in cluster.objects("persistentvolumeclaims"))
         check(claims == [f"data-{pod}" for pod in blue], f"the PersistentVolumeClaims are {claims}")
@@ -58,7 +58,7 @@ def blue_green_stuck(ctx: Context) -> Entry:
 
 def blue_green_promoted(ctx: Context) -> Entry:
     """Finish a blue/green upgrade whose operator stopped after it promoted the green servers."""
-    with _under_load(ctx, blue_green=True) as (cluster, beside):
+    with under_load(ctx, blue_green=True) as (cluster, beside):
         green = set(cluster.shape.of(TO).pods())
         cluster.declare(TO)
         until(lambda: green <= set(cluster.voters()), 240, "the green servers are voters", every=0.2)
@@ -68,22 +68,22 @@ def blue_green_promoted(ctx: Context) -> Entry:
         check(phase in ("Promoting", "DemotingBlue"), f"the operator stopped in phase {phase}")
         run = _baoctl(ctx, cluster, "resume", "--take-over", *_UPGRADE_FLAGS)
         cluster.operator.start()
-        _check_settled(ctx, cluster, TO)
+        check_settled(ctx, cluster, TO)
     return entry(FROM, TO, [run], beside, stopped_in=phase)
 
 
 def declared(ctx: Context) -> Entry:
     """Pause, sync and upgrade as a GitOps pipeline does, first with a new version and then with no change."""
-    with _under_load(ctx) as (cluster, beside):
+    with under_load(ctx) as (cluster, beside):
         _baoctl(ctx, cluster, "pause", output="json")
         cluster.declare(TO)
         changed = _baoctl(ctx, cluster, "upgrade rolling", *_UPGRADE_FLAGS)
-        _check_settled(ctx, cluster, TO)
+        check_settled(ctx, cluster, TO)
 
         servers = _servers(cluster)
         _baoctl(ctx, cluster, "pause", output="json")
         unchanged = _baoctl(ctx, cluster, "upgrade rolling", *_UPGRADE_FLAGS)
-        _check_settled(ctx, cluster, TO)
+        check_settled(ctx, cluster, TO)
         check(_servers(cluster) == servers, "an upgrade with no change restarted a pod")
         _check_support_bundle(ctx, cluster)
     return entry(FROM, TO, [changed, unchanged], beside)
@@ -101,7 +101,7 @@ def reverted(ctx: Context) -> Entry:
     cluster.declare(TO)
     until(lambda: list(cluster.versions().values()) == [TO] * 3, 300, "every server is old again", every=1)
     return_to_newer(case)
-    _check_settled(ctx, cluster, NEWER)
+    check_settled(ctx, cluster, NEWER)
     check(case.read() == TEXT, "the secret is lost")
     return entry(TO, NEWER, exit_code=0)
 
@@ -115,15 +115,17 @@ def repair(ctx: Context) -> Entry:
     case.corrupt(0)
     Incident(case, limit=1).resolve(diagnosed(case, "corrupt-data")).check_used("member")
     until(lambda: all(it.ready for it in cluster.nodes()), 20, "every pod is Ready", every=0.5)
-    _check_settled(ctx, cluster, TO)
+    check_settled(ctx, cluster, TO)
     case.check_whole(TEXT)
     return entry(TO, TO, exit_code=0)
 
 
 @contextlib.contextmanager
-def _under_load(ctx: Context, blue_green: bool = False) -> Iterator[tuple[OperatedCluster, Any]]:
-    """Create a cluster of FROM, write to it during the block, and then check that no write was lost."""
-    cluster, _ = built(ctx, FROM, TO, make=build_operated, namespace=ctx.name, blue_green=blue_green)
+def under_load(
+    ctx: Context, version: str = FROM, to: str = TO, blue_green: bool = False
+) -> Iterator[tuple[OperatedCluster, Any]]:
+    """Create a cluster, write to it during the block, and then check that no write was lost."""
+    cluster, _ = built(ctx, version, to, make=build_operated, namespace=ctx.name, blue_green=blue_green)
     beside: Any = Beside(cluster, operator=False)
     beside.audit = Audit(ctx.stack, PLAIN_ADMIN)
     try:
@@ -142,7 +144,7 @@ def _baoctl(ctx: Context, cluster: OperatedCluster, command: str, *flags: object
     return Baoctl(ctx, *command.split(), NAME, "-n", cluster.namespace, *flags, output=output).finish(seconds=240)
 
 
-def _get_stuck(ctx: Context, cluster: OperatedCluster) -> None:
+def get_stuck(ctx: Context, cluster: OperatedCluster) -> None:
     """Request a version that does not exist, and wait until the operator's upgrade makes no more progress."""
 
     def pull_failed() -> bool:
@@ -155,14 +157,14 @@ def _get_stuck(ctx: Context, cluster: OperatedCluster) -> None:
     ctx.say(f"  requesting {MISSING} from the operator")
     cluster.declare(MISSING)
     until(pull_failed, 90, "a pod fails to pull its image", every=0.5)
-    check(_is_upgrading(cluster), f"the operator reports no upgrade: {cluster.status()}")
+    check(is_upgrading(cluster), f"the operator reports no upgrade: {cluster.status()}")
 
 
 def _phase(cluster: OperatedCluster) -> str:
     return (cluster.status().get("blueGreen") or {}).get("phase", "Idle")
 
 
-def _is_upgrading(cluster: OperatedCluster) -> bool:
+def is_upgrading(cluster: OperatedCluster) -> bool:
     status = cluster.status()
     return bool(status.get("upgrade") or status.get("operationLock")) or _phase(cluster) != "Idle"
 
@@ -181,19 +183,19 @@ def _servers(cluster: OperatedCluster) -> dict[str, tuple[str, int, bool]]:
     }
 
 
-def _check_settled(ctx: Context, cluster: OperatedCluster, version: str) -> None:
-    """Check that the cluster runs `version`, and that the active operator then changes no pod for a minute."""
+def check_settled(ctx: Context, cluster: OperatedCluster, version: str, quiet_seconds: int = QUIET_SECONDS) -> None:
+    """Check that the cluster runs `version`, and that the active operator then changes no pod for a while."""
     cluster.shape = cluster.shape.of(version)
     # Pods of a deleted StatefulSet may still be terminating when baoctl exits.
     before = {pod: state for pod, state in _servers(cluster).items() if pod in cluster.shape.pods()}
     _check_version(cluster, version)
     cluster.wait(30)
-    ctx.say(f"  watching the operator for {QUIET_SECONDS} s")
-    deadline = time.monotonic() + QUIET_SECONDS
+    ctx.say(f"  watching the operator for {quiet_seconds} s")
+    deadline = time.monotonic() + quiet_seconds
     while time.monotonic() < deadline:
         time.sleep(1)
         check((now := _servers(cluster)) == before, f"the pods changed from {before} to {now}")
-        check(not _is_upgrading(cluster), f"the operator reports an upgrade: {cluster.status()}")
+        check(not is_upgrading(cluster), f"the operator reports an upgrade: {cluster.status()}")
     _check_version(cluster, version)
     check(set((running := cluster.versions()).values()) == {version}, f"the servers run {running}")
 

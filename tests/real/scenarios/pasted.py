@@ -1,4 +1,4 @@
-"""Commands that users paste into a shell: the printed unseal command, and the manual's pipeline commands."""
+"""A user pastes the printed unseal command into a shell."""
 
 import re
 import subprocess
@@ -19,7 +19,7 @@ from .chart_case import Entry, check_secret, installed
 from .dialogue import Dialogue
 from .terminal import shell
 
-OLDER, FROM, TO = "2.6.1", "2.6.2", "2.7.2"
+OLDER, FROM = "2.6.1", "2.6.2"
 
 
 def unseal_with_tls(ctx: Context, is_ca_mounted: bool) -> Entry:
@@ -64,66 +64,6 @@ def unseal_with_tls(ctx: Context, is_ca_mounted: bool) -> Entry:
     return entry(OLDER, FROM, replicas=1, exit_code=0)
 
 
-def _documented(heading: str, word: str) -> str:
-    """Return the first command with this word below this heading of the page about pipelines."""
-    page = (readme.README.parent / "docs/guides/pipelines.md").read_text()
-    return next(it for it in readme.console_lines(page.split(f"## {heading}\n")[1]) if word in it)
-
-
-def _run_without_terminal(ctx: Context, place: tuple[Path, dict[str, str]], line: str, **variables: str) -> None:
-    folder, environment = place
-    ctx.say(f"  $ {line}")
-    run = subprocess.run(
-        ["bash", "-c", line],
-        cwd=folder,
-        env={**environment, **variables},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        start_new_session=True,
-        timeout=420,
-    )
-    check(run.returncode == 0, f"`{line}` exits {run.returncode}: {run.stderr[-2000:]}")
-
-
-def chart_pipeline(ctx: Context) -> Entry:
-    cluster = installed(ctx, FROM, TO, tls=True, http_readiness=True)
-    place = shell(ctx)
-    snapshots = place[0] / "snapshots"
-    snapshots.mkdir()
-    variables = {"SNAPSHOTS": str(snapshots), **token(cluster)}
-    review, upgrade = (_documented("With the Helm chart", it) for it in ("preflight", "baoctl upgrade"))
-
-    def deliver(consent: str, **values: Any) -> None:
-        (place[0] / "rendered.yaml").write_text(chart_release.rendered(ctx.stack, replace(cluster.values, **values)))
-        _run_without_terminal(ctx, place, f"{review.rpartition('|')[2]} {consent} < rendered.yaml", **variables)
-        cluster.helm_upgrade(**values)
-        _run_without_terminal(ctx, place, f"{upgrade} {consent}", **variables)
-
-    with served(ctx, cluster, TO) as beside:
-        deliver("--accept-one-way=2.7", image=image_of(TO))
-    deliver("", extra_config='log_level = "debug"')
-    check(len(list(snapshots.glob("*.early"))) == 1, "no snapshot preceded the irreversible change")
-    check(len(list(snapshots.glob("*.snap"))) == 2, "a restart got no snapshot")
-    return entry(FROM, TO, [], beside, exit_code=0)
-
-
-def downgrade(ctx: Context) -> Entry:
-    cluster = installed(ctx, FROM, OLDER, tls=True, http_readiness=True)
-    line = f"{_documented('With the Helm chart', 'baoctl upgrade')} --ignore-check version.no-downgrade"
-    cluster.helm_upgrade(image_of(OLDER))
-    with served(ctx, cluster, OLDER) as beside:
-        _run_without_terminal(ctx, shell(ctx), line, SNAPSHOTS=".", **token(cluster))
-    return entry(FROM, OLDER, [], beside, exit_code=0)
-
-
-def operator_pipeline(ctx: Context) -> Entry:
-    cluster, _ = built(ctx, FROM, TO)
-    with watched(ctx, cluster, TO) as beside:
-        _run_without_terminal(ctx, shell(ctx), _documented("With the operator", "baoctl upgrade"), SNAPSHOTS=".")
-    return entry(FROM, TO, [], beside, exit_code=0)
-
-
 SCENARIOS = [
     Scenario(
         "unseal-mounted-ca", Stage.PATHS, "the unseal command with TLS", partial(unseal_with_tls, is_ca_mounted=True)
@@ -133,10 +73,5 @@ SCENARIOS = [
         Stage.PATHS,
         "the unseal command if the pod has no CA",
         partial(unseal_with_tls, is_ca_mounted=False),
-    ),
-    Scenario("pipeline-downgrade", Stage.PATHS, "the manual's command undoes a patch upgrade", downgrade),
-    Scenario("pipeline-chart", Stage.PATHS, "the manual's command for the chart, without a terminal", chart_pipeline),
-    Scenario(
-        "pipeline-operator", Stage.PATHS, "the manual's command for the operator, without a terminal", operator_pipeline
     ),
 ]
