@@ -1,25 +1,10 @@
 """The snapshot of an interrupted upgrade is damaged."""
 
-import shlex
-import stat
-import tempfile
-from functools import partial
-from pathlib import Path
-
-from fixture import chart_release
-from fixture.key_holder import KeyHolder
-from stack import images
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, Stage, check, entry, image_of
-from .chart import served, token
+from .chart import token
 from .chart_case import Entry, check_secret, installed, verdicts
-from .chart_rolling_update import check_strategy_restored
-from .gitops import documented
-from .readme import README, commands
-from .rest import pod_uids
-from .restarted import renewed
-from .terminal import Terminal, shell, shown
 
 FROM, TO = "2.6.2", "2.7.2"
 _PAUSED = 7

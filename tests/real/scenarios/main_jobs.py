@@ -4,6 +4,7 @@ import re
 import stat
 from functools import partial
 
+from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack.scenarios_run import Context
@@ -38,6 +39,7 @@ def rolling_with_chart(ctx: Context, strategy: str = "OnDelete") -> Entry:
     is_held = strategy == "RollingUpdate"
     with reading_with_chart(ctx, FROM, TO, shamir=True, update_strategy=strategy) as reader:
         cluster, pods = reader.cluster, pod_uids(reader.cluster)
+        assert isinstance(cluster, ChartCluster)
         reader.administer(role)
         reader.administer(login)
         reader.edit_values(image=image_of(TO))

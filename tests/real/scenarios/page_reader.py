@@ -123,7 +123,9 @@ def reading_with_chart(ctx: Context, version: str, to: str, **values: Any) -> It
         images.extract_bao(_BAO_VERSION, reader.folder / "bao")
         # The chart under test stands for the published one, and baoctl's Role does not cover Helm's writes.
         program = shlex.join([helm.program(), f"--kubeconfig={ctx.stack.kubeconfig}"])
-        script = f'#!/bin/bash\nchart={shlex.quote(str(helm.chart()))}\nexec {program} "${{@/#openbao\\/openbao/$chart}}"\n'
+        script = (
+            f'#!/bin/bash\nchart={shlex.quote(str(helm.chart()))}\nexec {program} "${{@/#openbao\\/openbao/$chart}}"\n'
+        )
         (reader.folder / "helm").touch(mode=0o700)
         (reader.folder / "helm").write_text(script)
         yield reader

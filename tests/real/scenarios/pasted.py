@@ -1,20 +1,14 @@
 """A user pastes the printed unseal command into a shell."""
 
 import re
-import subprocess
 import time
-from dataclasses import replace
 from functools import partial
-from pathlib import Path
-from typing import Any
 
-from fixture import chart_release
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from . import readme
-from .base import Scenario, Stage, built, check, entry, image_of, watched
-from .chart import ca_file, served, token
+from .base import Scenario, Stage, check, entry, image_of
+from .chart import ca_file, token
 from .chart_case import Entry, check_secret, installed
 from .dialogue import Dialogue
 from .terminal import shell

@@ -91,5 +91,7 @@ SCENARIOS = [
     Scenario("restore-erased-token", Stage.REPAIR, "the event stream of a restore, and how to undo it", erased_token),
     Scenario("restore-self-init-login", Stage.REPAIR, "a restore with the printed login", self_init_login),
     Scenario("repair-read-replicas", Stage.REPAIR, "a quorum recovery with a read replica", read_replicas),
-    Scenario("kubebao-read-replicas", Stage.KUBEBAO, "the same with operator 0.7", partial(read_replicas, operator="0.7")),
+    Scenario(
+        "kubebao-read-replicas", Stage.KUBEBAO, "the same with operator 0.7", partial(read_replicas, operator="0.7")
+    ),
 ]
