@@ -11,7 +11,7 @@ use crate::{
         operator::{migration, restore_lock},
         run_choice::Refusal,
     },
-    model::{ platform::ApiGroup,
+    model::{
         advice::{command::Command, next_step::NextStep},
         assessment::ProblemId,
         cluster::Cluster,
@@ -27,6 +27,7 @@ use crate::{
             workload::{Pod, UpdateStrategy, Workload},
         },
         names::PodName,
+        platform::ApiGroup,
         repair::{ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Volume},
         survey::Login,
         version::Version,
@@ -128,7 +129,9 @@ pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
             .arg(&set.name)
             .merge_patch(&serde_json::json!({ "spec": { "replicas": 0 } }))
     } else {
-        kubectl("scale statefulset").arg(&set.name).arg("--replicas=0")
+        kubectl("scale statefulset")
+            .arg(&set.name)
+            .arg("--replicas=0")
     };
     Err(Refusal::new(format!(
         "the read replicas in {} would keep serving the old data",
@@ -140,8 +143,7 @@ pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
             .arg(&cluster.reference.name)
             .merge_patch(&serde_json::json!({ "spec": { "paused": true } })),
     )
-    .run(
-        "Then stop them", stop)
+    .run("Then stop them", stop)
     .hint("After the repair, give them new volumes before you unpause the operator"))
 }
 

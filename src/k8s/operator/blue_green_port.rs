@@ -295,7 +295,8 @@ impl<C: Clock + 'static> Colours for Kube<C> {
     }
 
     async fn delete_set(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
-        self.delete_locked(&self.locked_set(workload), &workload.uid, mode).await
+        self.delete_locked(&self.locked_set(workload), &workload.uid, mode)
+            .await
     }
 
     async fn delete_config(&self, file: &ConfigFile, mode: WriteMode) -> Result<(), PortError> {

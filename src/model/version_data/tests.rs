@@ -18,18 +18,17 @@ fn the_first_fixed_release_has_every_known_fix() {
     let data = VersionData::built_in();
     for (version, advisories, fixed) in [
         ("2.6.2", 27, Some("2.7.4")),
-("2.6.3", 18, Some("2.7.4")),
-("2.6.6", 7, Some("2.7.4")),
-("2.7.0-beta20260909", 27, Some("2.7.4")),
-("2.7.0", 18, Some("2.7.4")),
-("2.7.2-ubi", 9, Some("2.7.4")),
-("2.5.5", 33, Some("2.7.4")),
-("2.7.4+hsm", 0, None),
+        ("2.6.3", 18, Some("2.7.4")),
+        ("2.6.6", 7, Some("2.7.4")),
+        ("2.7.0-beta20260909", 27, Some("2.7.4")),
+        ("2.7.0", 18, Some("2.7.4")),
+        ("2.7.2-ubi", 9, Some("2.7.4")),
+        ("2.5.5", 33, Some("2.7.4")),
+        ("2.7.4+hsm", 0, None),
     ] {
         assert_eq!(data.advisories(&v(version)).len(), advisories, "{version}");
         assert_eq!(data.first_fixed(&v(version)), fixed.map(v).as_ref());
     }
-    
 }
 
 #[test]

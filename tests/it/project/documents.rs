@@ -319,11 +319,16 @@ fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
 /// Real scenarios run the commands of these pages.
 #[test]
 fn each_main_job_of_the_readme_is_on_its_page() {
-    let pages =
-        ["rolling", "blue-green", "pause"].map(|it| read(&root().join(format!("docs/guides/{it}.md"))));
-    let tested: Vec<&str> = pages.iter().flat_map(|it| it.lines().map(str::trim)).collect();
+    let pages = ["rolling", "blue-green", "pause"]
+        .map(|it| read(&root().join(format!("docs/guides/{it}.md"))));
+    let tested: Vec<&str> = pages
+        .iter()
+        .flat_map(|it| it.lines().map(str::trim))
+        .collect();
     let readme = read(&root().join("README.md"));
-    let jobs = readme.split("\n## ").find(|it| it.starts_with("The main jobs"));
+    let jobs = readme
+        .split("\n## ")
+        .find(|it| it.starts_with("The main jobs"));
     let blocks = code_blocks(jobs.expect("the section"), "console");
     assert!(blocks.len() >= 4, "{blocks:?}");
     for line in blocks.into_iter().flat_map(str::lines) {

@@ -33,12 +33,7 @@ fn checked(fine: &Healthy, versions: &VersionData, id: &str) -> Finding {
 fn findings_show_the_date_of_the_version_data_and_unknown_versions_warn() {
     let data = VersionData::built_in();
     for (to, id, verdict, message) in [
-        (
-            "2.7.2",
-            "version.vulnerable",
-            Verdict::Warn,
-            "9 advisories",
-        ),
+        ("2.7.2", "version.vulnerable", Verdict::Warn, "9 advisories"),
         (
             "2.6.2",
             "version.vulnerable",
@@ -59,7 +54,8 @@ fn findings_show_the_date_of_the_version_data_and_unknown_versions_warn() {
             "knows nothing about 2.8.0",
         ),
         (
-            "2.7.5", "version.one-way-pair",
+            "2.7.5",
+            "version.one-way-pair",
             Verdict::Warn,
             "is untested",
         ),
