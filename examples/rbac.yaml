@@ -129,14 +129,10 @@ rules:
   - apiGroups: [openbao.org]
     resources: [openbaoclusters]
     verbs: [list, watch]
-  # to read the StatefulSets; to set the update strategy and the pod template; to create and delete the blue and green resources
+  # to read the StatefulSets; to set the update strategy and the pod template; to create and delete the blue and green resources; to scale the blue or green StatefulSet
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, create, patch, delete]
-  # to scale the blue or green StatefulSet
-  - apiGroups: [apps]
-    resources: [statefulsets/scale]
-    verbs: [patch]
   # to read the pods
   - apiGroups: [""]
     resources: [pods]
