@@ -136,7 +136,9 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<(), PortError> {
         let set = self.same_set(workload).await?;
         // From 0.7.1, the unpaused operator removes the maintenance annotation, but not baoctl's.
-        if workload.maintenance && set.annotations().contains_key(MAINTENANCE_OURS) {
+        let annotations = set.annotations();
+        let needs_unlock = self.maintenance_override && !annotations.contains_key(MAINTENANCE);
+        if annotations.contains_key(MAINTENANCE_OURS) && !needs_unlock {
             // One write is enough. The operator's admission policy looks for the maintenance
             // annotation on the stored object, so it allows the write that removes the annotation.
             let mut body = json!({

@@ -99,6 +99,28 @@ async fn maintenance_override_adds_its_annotation_and_removes_it_at_the_end() {
 }
 
 #[tokio::test]
+async fn a_maintenance_annotation_that_the_operator_has_removed_is_added_again_for_the_release() {
+    let api = Api::default();
+    let kube = api.kube_with(true);
+    let voters = voters(&api, &kube).await;
+    let mut stripped = one("stuck-rolling/statefulsets");
+    stripped["metadata"]["annotations"] = json!({ "baoctl.openbao.org/maintenance": "true" });
+    for _ in 0..3 {
+        api.answer(200, stripped.clone());
+    }
+    kube.unhold(&voters, Real).await.expect("released");
+    let asked = api.asked();
+    assert_eq!(
+        asked[1].body["metadata"]["annotations"]["openbao.org/maintenance"],
+        "true"
+    );
+    assert_eq!(
+        asked[2].body["metadata"]["annotations"],
+        json!({ "openbao.org/maintenance": null, "baoctl.openbao.org/maintenance": null })
+    );
+}
+
+#[tokio::test]
 async fn a_maintenance_annotation_set_by_another_user_is_kept() {
     let api = Api::default();
     let kube = api.kube_with(true);
