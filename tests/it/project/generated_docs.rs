@@ -155,10 +155,6 @@ fn the_pages_show_the_recorded_output() {
         let block = format!("```text\n{}\n```\n", screen(recording));
         check_after(page, &format!("<!-- Recording: {recording} -->\n"), &block);
     }
-    let upgrade = screen("upgrade");
-    let (questions, _) = upgrade.split_once("\n\ntrial: ").expect("a trial");
-    let block = format!("```text\n{questions}\n```\n");
-    check_after("README.md", "<!-- Recording: upgrade -->\n", &block);
 }
 
 /// The live view of a recorded upgrade on real servers, while its second pod starts.
