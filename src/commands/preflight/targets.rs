@@ -87,7 +87,7 @@ mod tests {
         assert!(broken.known[0].contains("openbao#3899"), "{broken:?}");
         let old = known(Version::new(2, 4, 4), Version::new(2, 5, 5));
         assert!(old.known.concat().contains("audit format jsonx"), "{old:?}");
-        let free = known(Version::new(2, 7, 0), Version::new(2, 7, 3));
+        let free = known(Version::new(2, 7, 0), Version::new(2, 7, 4));
         assert_eq!((free.refused, free.known), (false, Vec::new()));
     }
 }

@@ -125,6 +125,7 @@ pub(crate) fn missing_fixes(data: &VersionData, version: &Version) -> Option<Str
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::version_data::tests::with_rows;
 
     fn v(text: &str) -> Version {
         text.parse().expect("a version")
@@ -138,14 +139,18 @@ mod tests {
                 .into_iter()
                 .rfind(|it| it.line() == (2, minor))
         };
-        for (from, minor) in [("2.5.5", 6), ("2.6.2", 6), ("2.6.6", 7), ("2.7.0", 7)] {
+        for (from, minor) in [("2.5.5", 6), ("2.6.2", 7), ("2.6.6", 7), ("2.7.0", 7)] {
             assert_eq!(
                 menu(data, &v(from)).first().copied(),
                 newest(minor),
                 "{from}"
             );
         }
-        assert_eq!(Some(menu(data, &v("2.6.2"))[1]), newest(7));
+        let later = with_rows(
+            "releases: [{ versions: [2.8.0], source: s }]\nirreversible: [{ since: 2.8.0, source: \
+             s }]",
+        );
+        assert_eq!(Some(menu(&later, &v("2.7.0"))[0]), newest(7));
         assert!(!offered(data, &v("2.5.5")).contains(&&v("2.6.1")));
         assert!(menu(data, &v("9.0.0")).is_empty());
     }

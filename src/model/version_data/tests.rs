@@ -60,7 +60,7 @@ fn a_file_adds_facts_and_cannot_remove_any() {
         ["file", "inmem"]
     );
     assert!(data.advisories(&to).contains(&"GHSA-h8fh-pmch-cjww"));
-    assert_eq!(data.advisories(&v("2.7.0")).len(), 12);
+    assert_eq!(data.advisories(&v("2.7.0")).len(), 19);
     assert_eq!(
         data.to_string(),
         "version data as of 2099-01-31, with new.yaml"
