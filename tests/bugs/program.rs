@@ -53,10 +53,9 @@ pub(crate) fn library_tests() -> PathBuf {
 fn prepare() -> (Command, PathBuf) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let sources = sources::with_wrong_rules(root).unwrap_or_else(|why| panic!("{why}"));
-    let this = env::current_exe().expect("this program");
-    // This executable's path has the form `target/debug/deps/bugs-0123`.
-    let profile = this.ancestors().nth(2).expect("a folder of a profile");
-    let target = profile.parent().expect("the target folder");
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR"))
+        .parent()
+        .expect("the target folder");
     let copy = target.join("wrong-rules");
     // Remove stale copies of source files that were renamed or became directories.
     for (file, _) in sources::below(&copy, Path::new("src")).unwrap_or_default() {
