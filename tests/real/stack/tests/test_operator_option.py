@@ -14,6 +14,10 @@ from stack import images, main, operator, scenarios_run
 from stack.errors import NotAvailable, StackError
 
 SCENARIOS = {
+    "job-bluegreen",
+    "job-pause",
+    "job-pipeline-operator",
+    "job-rolling-operator",
     "operator-status-rolling",
     "operator-status-bluegreen",
     "operator-take-over-printed",
