@@ -83,7 +83,7 @@ pub(crate) enum Deletion {
 
 /// A snapshot that `bao` uploads from the leader's own container.
 pub(crate) struct StagedUpload<'a> {
-    pub(crate) pod: &'a PodRef,
+    pub(crate) pod: &'a PodName,
     /// A directory on the data volume, whose free space a restore has checked.
     pub(crate) directory: &'a str,
     pub(crate) snapshot: &'a SnapshotRecord,

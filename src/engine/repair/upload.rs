@@ -3,14 +3,15 @@
 use std::{fs::File, io, os::unix::fs::FileExt as _, sync::Arc, time::Duration};
 
 use futures::{Stream, StreamExt as _, stream};
+use secrecy::SecretString;
 
-use super::{Repairer, inspect::Findings};
+use super::{POLL, Repairer, inspect::Findings};
 use crate::{
     decide::{
-        repair::{View, check_upload, staged_upload_time},
+        repair::{Act, Decision, Memory, View, check_upload, next, staged_upload_time},
         run_choice::Refusal,
     },
-    engine::Kube,
+    engine::{Kube, lease::Ownership},
     model::{
         kubernetes::workload::Pod,
         repair::{Event, Goal, Repair, SealKey},
@@ -25,6 +26,8 @@ use crate::{
 /// The size of the request that measures the upload speed. A smaller snapshot is not measured.
 const SAMPLE_BYTES: u32 = 4 << 20;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(25);
+/// How long a finished copy is kept while the cluster is not ready for it.
+const CONFIRMATION: Duration = Duration::from_secs(30);
 /// How much of a snapshot is read at once.
 const PIECE: u64 = 256 << 10;
 
@@ -95,11 +98,41 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             .then(|| time.saturating_mul(kib) / (SAMPLE_BYTES >> 10))
     }
 
+    /// Waits until a new observation allows the upload to this leader, and returns the token for it.
+    /// A copy takes minutes, so the observation that started it is outdated.
+    async fn confirm_upload(
+        &self,
+        leader: &Pod,
+        repair: &Repair,
+        memory: &Memory,
+        lease: &Ownership,
+    ) -> Result<SecretString, PortError> {
+        let began = self.clock.monotonic();
+        while self.since(began) < CONFIRMATION {
+            let view = self.view(Some(repair)).await;
+            let decision = repair.step().map(|it| next(it, repair, &view, memory));
+            if decision == Some(Decision::Act(Act::Upload))
+                && view.leader().is_some_and(|it| it.pod == leader.pod)
+                && lease.fenced(self.clock).is_none()
+            {
+                return self
+                    .api(self.nodes.token_for(leader, self.root().as_ref()))
+                    .await;
+            }
+            self.clock.sleep(POLL).await;
+        }
+        Err(PortError::Conflict {
+            what: "the cluster".to_owned(),
+        })
+    }
+
     pub(super) async fn upload(
         &self,
         leader: &Pod,
         repair: &Repair,
         view: &View,
+        memory: &Memory,
+        lease: &Ownership,
     ) -> Result<(), PortError> {
         let (Some(file), Some(snapshot), Goal::Restore { seal, .. }) = (
             self.settings.file,
@@ -123,13 +156,13 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             && let Some(volume) = repair.volume(&leader.pod.name)
         {
             let upload = StagedUpload {
-                pod: &leader.pod,
+                pod: &leader.pod.name,
                 directory: &volume.path,
                 snapshot: &snapshot.record,
                 seal,
                 flags: &self.nodes.flags_in(&leader.pod.name),
             };
-            let token = self.api(self.nodes.token_for(leader, root.as_ref()));
+            let token = Box::pin(self.confirm_upload(leader, repair, memory, lease));
             return self.kube.upload_from_pod(&upload, pieces, token).await;
         }
         let upload = self.nodes.upload(leader, size, pieces, seal, root.as_ref());

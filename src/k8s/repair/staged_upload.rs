@@ -16,7 +16,7 @@ use tokio::io::{
 
 use crate::{
     k8s::{adapter::Kube, client::errors::clean, names::CONTAINER, workload::exec::exec_error},
-    model::{names::PodRef, repair::SealKey},
+    model::repair::SealKey,
     ports::{
         Clock, PortError,
         repair::{StagedUpload, TRANSFER},
@@ -26,8 +26,7 @@ use crate::{
 
 const SCRIPT: &str = include_str!("staged_upload.sh");
 /// `bao status` exits with 2 if the server is sealed.
-const PROBE: &str =
-    r#"timeout 5 head -c 0 /dev/null && sha256sum /dev/null && { bao status "$@" || [ $? = 2 ]; }"#;
+const PROBE: &str = r#"timeout 5 head -c 0 /dev/null && stat -Lc %s /dev/null && sha256sum /dev/null && { bao status "$@" || [ $? = 2 ]; }"#;
 /// The timeout for each piece. It detects a connection that has fallen silent.
 const STALL: Duration = Duration::from_secs(60);
 /// The lowest speed at which the container is expected to read the copy back, in bytes per second.
@@ -39,7 +38,10 @@ impl<C: Clock + 'static> Kube<C> {
     pub(super) async fn probe_staging(&self, pod: &str, flags: &[String]) -> bool {
         let mut command = vec!["/bin/sh", "-c", PROBE, "sh"];
         command.extend(flags.iter().map(String::as_str));
-        self.exec_within(STALL, pod, &command).await.is_ok()
+        let result = self.exec_within(STALL, pod, &command).await;
+        result
+            .inspect_err(|why| tracing::info!("cannot upload from pod {pod}: {why}"))
+            .is_ok()
     }
 
     pub(super) async fn stage_and_upload(
@@ -48,7 +50,7 @@ impl<C: Clock + 'static> Kube<C> {
         pieces: impl Stream<Item = io::Result<Vec<u8>>>,
         token: impl Future<Output = Result<SecretString, PortError>>,
     ) -> Result<(), PortError> {
-        let name = upload.pod.name.as_str();
+        let name = upload.pod.as_str();
         // Until the token is sent, no server has received anything.
         let not_sent = |why: String| {
             PortError::Invalid(clean(&format!("cannot copy it to pod {name}: {why}")))
@@ -82,11 +84,6 @@ impl<C: Clock + 'static> Kube<C> {
             "verified" => {}
             "" => return Err(not_sent("the connection has closed".to_owned())),
             why => return Err(not_sent(why.to_owned())),
-        }
-        let is_same = within(clock, STALL, self.is_same_pod(upload.pod)).await;
-        if !is_same.map_err(|error| not_sent(error.to_string()))? {
-            let what = format!("pod {name}");
-            return Err(PortError::Conflict { what });
         }
 
         text.clear();
@@ -122,12 +119,6 @@ impl<C: Clock + 'static> Kube<C> {
         let patience = STALL + Duration::from_secs(bytes / CHECKED_PER_SECOND);
         self.clock.sleep(patience.min(TRANSFER)).await;
         PortError::no_answer("the pod has not confirmed the copy")
-    }
-
-    /// An exec names only a pod, so the token could otherwise reach one that has replaced it.
-    async fn is_same_pod(&self, pod: &PodRef) -> Result<bool, PortError> {
-        let found = self.core_object::<Pod>("pod", pod.name.as_str()).await?;
-        Ok(found.and_then(|it| it.metadata.uid).as_deref() == Some(pod.uid.as_str()))
     }
 }
 

@@ -19,24 +19,35 @@ umask 077
 exec 3>"$directory/baoctl-upload-$$"
 rm "$directory/baoctl-upload-$$"
 
-# The timeouts end the script if the connection falls silent.
-timeout 1800 head -c "$size" >&3 || fail "the copy is incomplete"
+# A slow copy can take any time. One that has stopped growing has lost its connection.
+exec 4<&0
+head -c "$size" <&4 >&3 &
+copy=$!
+{
+	last=
+	while sleep 60 && now=$(stat -Lc %s "/proc/$$/fd/3") && [ "$now" != "$last" ]; do last=$now; done
+	kill "$copy"
+} >/dev/null 2>&1 3>&- 4<&- 5>&- &
+status=0
+wait "$copy" || status=$?
+kill $! 2>/dev/null || true
+[ "$status" = 0 ] || fail "the copy is incomplete"
 found=$(sha256sum </dev/fd/3)
 [ "${found%% *}" = "$checksum" ] || fail "the copy has another checksum"
 echo verified
 
-BAO_TOKEN=$(timeout 60 head -n 1)
+BAO_TOKEN=$(timeout 120 head -n 1)
 [ -n "$BAO_TOKEN" ] || fail "no token has arrived"
 unset BAO_NAMESPACE VAULT_NAMESPACE BAO_WRAP_TTL VAULT_WRAP_TTL BAO_AGENT_ADDR VAULT_AGENT_ADDR
 export BAO_MAX_RETRIES=0 BAO_CLIENT_TIMEOUT=1800 BAO_DISABLE_REDIRECTS=true BAO_CLI_NO_COLOR=true
-is_leader=$(bao read -field=is_self "$@" sys/leader 2>&1) || fail "$is_leader"
-[ "$is_leader" = true ] || fail standby
+leader=$(bao read -format=json "$@" sys/leader 2>&1) || fail "$leader"
+# A standby omits this field.
+case $leader in *'"is_self": true'*) ;; *) fail standby ;; esac
 
 export BAO_TOKEN
 bao operator raft snapshot restore -force="$force" "$@" /dev/fd/3 &
 upload=$!
 # Like a direct upload, this one ends with baoctl's connection.
-exec 4<&0
 { read -r _ <&4 || kill "$upload"; } >/dev/null 2>&1 3>&- 5>&- &
 status=0
 wait "$upload" || status=$?

@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use super::*;
 
 const BAO: &str = r#"#!/bin/sh
-[ "$1" != read ] || exec echo "$IS_LEADER"
+[ "$1" != read ] || exec echo "{ $LEADER_FIELD }"
 for file; do :; done
 { echo "$BAO_TOKEN"; cat "$file"; } >"$HOME/received"
 "#;
@@ -30,7 +30,10 @@ fn run(sent: &str, token: Option<&str>, is_leader: bool) -> (String, Option<Stri
         .args(["8", &hex::encode(Sha256::digest("snapshot")), "false"])
         .env("PATH", format!("{}:/usr/bin:/bin", home.path().display()))
         .env("HOME", home.path())
-        .env("IS_LEADER", is_leader.to_string())
+        .env(
+            "LEADER_FIELD",
+            if is_leader { r#""is_self": true"# } else { "" },
+        )
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()
