@@ -427,9 +427,14 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
                 }
                 Decision::Act(act) | Decision::Finish(act) => {
                     tracing::debug!("starting: {act:?}");
+                    let began = self.clock.monotonic();
                     let result = Box::pin(self.act(&act, repair, &view, &memory, lease)).await?;
                     tracing::debug!("wrote: {act:?}, {:?}", result.as_ref().map(drop));
                     acted = self.clock.monotonic();
+                    // A transfer has its own timeouts, and can take longer than a step.
+                    if matches!(act, Act::Save { .. } | Act::Upload) {
+                        deadline += self.since(began);
+                    }
                     // The marker of a recovery is not an action of the current step.
                     if act != Act::CreateMarker {
                         first_act.get_or_insert(acted);
