@@ -93,8 +93,8 @@ impl Refusal {
             )
         } else {
             refusal.hint(
-                "A listener ends an upload after its http_read_timeout, 30 s by default. The \
-                 server also needs temporary space for the snapshot",
+                "Repeat the command. If it fails again, check your connection, the server's \
+                 temporary space, and the listener's http_read_timeout, which is 30 s by default",
             )
         }
     }

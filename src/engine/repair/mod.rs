@@ -541,7 +541,10 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
             self.write_record(RecordWrite::Finish, lease).await?;
         }
         Err(match act {
-            Act::Upload => Refusal::upload_failed(&error.to_string()).into(),
+            Act::Upload => match &error {
+                PortError::Invalid(why) => Refusal::upload_failed(why).into(),
+                _ => Refusal::upload_failed(&error.to_string()).into(),
+            },
             Act::Files(_, FileOperation::Migrate { .. })
                 if matches!(error, PortError::Invalid(_)) =>
             {
