@@ -298,9 +298,15 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         missing: &[MissingFlag],
     ) -> (UpgradeResult, Option<Repair>) {
         let keeps_code = matches!(failure, Failure::Lease(_) | Failure::Stopped(_));
+        let hint = match &failure {
+            Failure::Lease(halt) if halt.reason == HaltReason::LeaseLost => {
+                "Another process has finished or cancelled this repair"
+            }
+            _ => "The cluster's data is unchanged",
+        };
         let error = self.error(failure, missing);
         let Some(repair) = self.engine.unfinished().await else {
-            return (failed(&error.hint("The cluster's data is unchanged")), None);
+            return (failed(&error.hint(hint)), None);
         };
         let health = self.engine.view(Some(&repair)).await.whole;
         let code = match health.is_at_risk() {

@@ -219,10 +219,14 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
         };
         let result = match select(pin!(unless(work, ended)), pin!(stop.asked())).await {
             Either::Left((Some(result), _)) => result,
-            Either::Left((None, _)) => match lease.fenced(self.clock) {
-                Some(Fence::Lost(halt)) => Err(Failure::Lease(halt)),
-                _ => Err(PortError::other("the Lease was lost").into()),
-            },
+            Either::Left((None, _)) => {
+                // The new holder may have finished or cancelled the repair.
+                self.is_unsure.set(true);
+                match lease.fenced(self.clock) {
+                    Some(Fence::Lost(halt)) => Err(Failure::Lease(halt)),
+                    _ => Err(PortError::other("the Lease was lost").into()),
+                }
+            }
             Either::Right((why, _)) => Err(Failure::Stopped(why)),
         };
         if result.is_err() {
