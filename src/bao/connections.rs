@@ -37,6 +37,10 @@ use crate::{
 /// request to the API server, and the engine polls every pod on each pass.
 const DIAL_PAUSE: Duration = Duration::from_secs(1);
 
+/// An idle connection is not used after this time, because it may have died unnoticed. Its server
+/// would then seem to be down.
+const LONGEST_IDLE: Duration = Duration::from_secs(30);
+
 /// The body of a request: in memory, or streamed.
 pub(super) type Outgoing =
     Either<Full<Bytes>, StreamBody<mpsc::Receiver<io::Result<Frame<Bytes>>>>>;
@@ -93,8 +97,16 @@ struct Slot {
     uid: String,
     turn: Rc<Mutex<()>>,
     idle: Option<Connection>,
+    idle_since: Duration,
     dialling: Option<Dialling>,
     failed: Option<(Duration, Explanation)>,
+}
+
+impl Slot {
+    fn has_usable(&self, now: Duration) -> bool {
+        now.saturating_sub(self.idle_since) < LONGEST_IDLE
+            && self.idle.as_ref().is_some_and(|it| !it.is_closed())
+    }
 }
 
 /// The idle connections. A request takes its connection out of the pool, so cancelling the request
@@ -113,19 +125,22 @@ impl Connections {
     }
 
     /// Takes the idle connection to this pod, if it is still open.
-    pub(super) fn take(&self, pod: &PodRef) -> Option<Connection> {
-        self.with(pod, |slot| slot.idle.take())
-            .filter(|connection| !connection.is_closed())
+    pub(super) fn take(&self, pod: &PodRef, now: Duration) -> Option<Connection> {
+        self.with(pod, |slot| {
+            let is_usable = slot.has_usable(now);
+            slot.idle.take().filter(|_| is_usable)
+        })
     }
 
     /// Returns a connection to the pool. Its last response must have been read completely.
-    pub(super) fn put(&self, pod: &PodRef, connection: Connection) {
+    pub(super) fn put(&self, pod: &PodRef, connection: Connection, now: Duration) {
         let mut slots = self.slots.borrow_mut();
         // If the slot has another UID, the pod was recreated and this connection is dropped.
         if let Some(slot) = slots.get_mut(&pod.name).filter(|slot| slot.uid == pod.uid)
             && !connection.is_closed()
         {
             slot.idle = Some(connection);
+            slot.idle_since = now;
         }
     }
 
@@ -139,11 +154,9 @@ impl Connections {
 
     /// Returns true if this pod has no open idle connection and no pending dial, and its last dial
     /// did not fail.
-    pub(super) fn is_unconnected(&self, pod: &PodRef) -> bool {
+    pub(super) fn is_unconnected(&self, pod: &PodRef, now: Duration) -> bool {
         self.with(pod, |slot| {
-            slot.idle.as_ref().is_none_or(Connection::is_closed)
-                && slot.dialling.is_none()
-                && slot.failed.is_none()
+            !slot.has_usable(now) && slot.dialling.is_none() && slot.failed.is_none()
         })
     }
 
@@ -173,6 +186,7 @@ impl Connections {
             uid: pod.uid.clone(),
             turn: Rc::default(),
             idle: None,
+            idle_since: Duration::ZERO,
             dialling: None,
             failed: None,
         };

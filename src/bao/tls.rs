@@ -149,7 +149,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
 
     /// Takes the pod's idle connection from the pool, if it is still usable.
     async fn kept(&self, pod: &PodRef) -> Option<Connection> {
-        let mut connection = self.connections.take(pod)?;
+        let mut connection = self.connections.take(pod, self.clock.monotonic())?;
         connection.sender.ready().await.ok()?;
         Some(connection)
     }
@@ -393,7 +393,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                 }
             })?
             .to_bytes();
-        self.connections.put(&pod.pod, connection);
+        self.connections
+            .put(&pod.pod, connection, self.clock.monotonic());
         Ok(Response::from_parts(head, body))
     }
 }
@@ -402,7 +403,10 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
     async fn prepare(&self, pod: &Pod) {
         let turn = self.connections.turn(&pod.pod);
         let _asking = turn.lock().await;
-        if !self.connections.is_unconnected(&pod.pod) {
+        if !self
+            .connections
+            .is_unconnected(&pod.pod, self.clock.monotonic())
+        {
             return;
         }
         let mut attempt = Attempt {
@@ -465,7 +469,8 @@ impl<D: Dial + 'static, C: Clock> Transport for TlsTransport<D, C> {
             self.any(pod).await?
         };
         let presented = connection.certificates.first().cloned();
-        self.connections.put(&pod.pod, connection);
+        self.connections
+            .put(&pod.pod, connection, self.clock.monotonic());
         presented
             .and_then(|certificate| certificate::read(&certificate, pods, &self.names))
             .ok_or_else(|| PortError::other("cannot parse the server's certificate"))
@@ -511,7 +516,8 @@ impl<D: Dial + 'static, C: Clock> RepairTransport for TlsTransport<D, C> {
     async fn route_to(&self, pod: &Pod) -> Result<PeerRoute, PortError> {
         let connection = self.any(pod).await?;
         let certificate = connection.certificates.first().cloned();
-        self.connections.put(&pod.pod, connection);
+        self.connections
+            .put(&pod.pod, connection, self.clock.monotonic());
         let scheme = certificate.as_ref().map_or("http", |_| "https");
         Ok(PeerRoute {
             address: format!("{scheme}://{}", self.authority(pod)),
