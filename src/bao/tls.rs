@@ -81,6 +81,8 @@ pub struct TlsTransport<D, C> {
     allows_plain_pods: bool,
     /// Each pod's port and scheme, if known. These override what the pod's spec implies.
     endpoints: Option<Rc<Endpoints>>,
+    /// The path of the certificate in a pod for which `endpoints` has none.
+    certificate_file: Option<&'static str>,
     token_scope: Option<Box<TokenScope>>,
     connections: Connections,
     pub(crate) clients: PodClients,
@@ -107,6 +109,7 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
             ca_reader: None,
             allows_plain_pods: false,
             endpoints: None,
+            certificate_file: None,
             token_scope: None,
             connections: Connections::default(),
             clients: PodClients::default(),
@@ -123,6 +126,11 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
 
     pub(crate) fn with_endpoints(mut self, endpoints: Option<Rc<Endpoints>>) -> Self {
         self.endpoints = endpoints;
+        self
+    }
+
+    pub(crate) const fn with_certificate_file(mut self, path: Option<&'static str>) -> Self {
+        self.certificate_file = path;
         self
     }
 
@@ -167,6 +175,9 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
     fn client_in(&self, pod: &Pod, certificate: Option<&CertificateDer<'_>>) -> PodClient {
         let port = self.endpoint(pod).port;
         let endpoints = self.endpoints.as_ref();
+        let file = endpoints
+            .and_then(|it| it.certificate_of(pod))
+            .map(String::as_str);
         let scheme = certificate.map_or("http", |_| "https");
         let is_default = port == DEFAULT_PORT && certificate.is_none() == pod.plain_http;
         PodClient {
@@ -179,8 +190,8 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
                 })
             },
             certificate_file: certificate
-                .and(endpoints)
-                .and_then(|it| it.certificate_of(pod).cloned()),
+                .and(file.or(self.certificate_file))
+                .map(str::to_owned),
             server_name: certificate.map(|it| self.verified_name(pod, Some(it))),
             validity: certificate.and_then(|it| Validity::of(it)),
         }

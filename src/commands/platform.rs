@@ -23,6 +23,8 @@ pub(crate) struct Conventions {
     /// Whether the user configures the listeners. If so, baoctl must read their port and scheme
     /// from the server configuration.
     pub(crate) has_own_listeners: bool,
+    /// Where the servers' containers have their certificate, if the platform decides that.
+    pub(crate) certificate_file: fn(&Cluster) -> Option<&'static str>,
     pub(crate) ca: CaLookup,
     pub(crate) login: LoginDefaults,
     pub(crate) pause: Pause,
@@ -73,6 +75,13 @@ pub(crate) const OPERATOR: &Conventions = &Conventions {
     api_groups: |cluster| vec![cluster.operator.group],
     declared_version: |cluster| cluster.spec.version.parse().ok(),
     has_own_listeners: false,
+    certificate_file: |cluster| {
+        cluster
+            .spec
+            .acme_domain
+            .is_none()
+            .then_some("/etc/bao/tls/tls.crt")
+    },
     ca: CaLookup::OperatorSecret,
     login: LoginDefaults {
         role: |cluster| Some(&cluster.spec.jwt_role),
@@ -96,6 +105,7 @@ pub(crate) const CHART: &Conventions = &Conventions {
     api_groups: |_| ApiGroup::ALL.to_vec(),
     declared_version: |_| None,
     has_own_listeners: true,
+    certificate_file: |_| None,
     ca: CaLookup::Environment,
     login: LoginDefaults {
         role: |_| None,

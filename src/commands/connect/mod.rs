@@ -312,6 +312,7 @@ impl KubeSession<SystemClock> {
             .and_then(|ca| Some(ca.location.clone()?.into_reader(ca.name.clone(), &self)));
         let transport = transport
             .with_endpoints(endpoints)
+            .with_certificate_file((Conventions::of(&cluster).certificate_file)(&cluster))
             .with_token_scope(credential.scope)
             .with_ca_reader(ca_reader);
         let way = ConnectOptions {
