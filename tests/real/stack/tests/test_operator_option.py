@@ -14,6 +14,7 @@ from stack import images, main, operator, scenarios_run
 from stack.errors import NotAvailable, StackError
 
 SCENARIOS = {
+    "operator-restore-slow-link",
     "job-bluegreen",
     "job-pause",
     "job-pipeline-operator",
