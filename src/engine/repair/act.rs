@@ -147,7 +147,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                 }
                 Act::CreateMarker => return self.mark(leader()?, repair).await.map(Some),
                 Act::Upload => {
-                    Box::pin(self.upload(leader()?, repair, view, memory, lease)).await?
+                    Box::pin(self.upload(leader()?, repair, view, memory, lease)).await?;
                 }
                 Act::HandOver => self.hand_over(leader()?).await,
                 Act::Terminate(name) => self.api(kube.signal(name, Signal::Terminate)).await?,
