@@ -340,7 +340,7 @@ pub(crate) fn restart_read_replicas(repair: &Repair, view: &View) -> Option<[Nex
         NextStep::run(
             "The read replicas cannot rejoin with their old data. When you have checked the \
              cluster's data, delete theirs",
-            kubectl("delete pvc").args(claims),
+            kubectl("delete pvc --ignore-not-found").args(claims),
         ),
         NextStep::run(
             "Then unpause the operator, which starts them",
