@@ -16,13 +16,14 @@ from typing import Any
 
 from fixture.chart import ChartCluster, build_chart
 from fixture.cluster import OpenBaoCluster
+from fixture.operated import build_operated
 from fixture.slow_link import slow_link
 from stack import images
 from stack.scenarios_run import Context
 
 from .audit import Audit
-from .base import PLAIN_ADMIN, Baoctl, Scenario, Stage, built, check, entry, resume
-from .blue_green import PATCH, two, upgrade
+from .base import PLAIN_ADMIN, Baoctl, Scenario, Stage, built, check, entry
+from .blue_green import PATCH
 from .chart import access
 from .chart_case import FROM, Entry, installed
 from .events import entered
@@ -167,14 +168,16 @@ def fleet(ctx: Context, size: int) -> Entry:
     first = installed(ctx, replicas=1)
     with ThreadPoolExecutor(4) as pool:
         others = pool.map(
-            lambda it: build_chart(ctx.stack, namespace=f"fleet-{it}", replicas=1, tls=False), range(1, size)
+            lambda it: build_chart(ctx.stack, namespace=f"fleet-{it}", version=FROM, replicas=1, tls=False),
+            range(1, size),
         )
         clusters = [first, *others]
     members = []
     for cluster in clusters:
-        (ctx.workdir / cluster.namespace).touch(mode=0o600)
-        (ctx.workdir / cluster.namespace).write_text(cluster.token())
-        login = {"tokenFile": cluster.namespace, "allowPlainHttp": True}
+        token = ctx.workdir / f"{cluster.namespace}.token"
+        token.touch(mode=0o600)
+        token.write_text(cluster.token())
+        login = {"tokenFile": token.name, "allowPlainHttp": True}
         members.append({"namespace": cluster.namespace, "name": cluster.name, "access": login})
     waves = [{"name": "all", "waivers": ["allowDowntime"], "clusters": members}]
     document = {"apiVersion": "baoctl.openbao.org/v1", "kind": "Fleet", "name": "all", "to": FROM, "waves": waves}
@@ -195,6 +198,8 @@ def fleet(ctx: Context, size: int) -> Entry:
             bench.timed_line("fleet plan", ["fleet", "plan", "fleet.yaml"]) | by_hand,
             bench.timed_line("idle fleet upgrade", ["fleet", "upgrade", "fleet.yaml", "--yes"]) | by_hand,
         ]
+    for token in ctx.workdir.glob("*.token"):
+        token.unlink()
     for cluster in clusters[1:]:
         cluster.delete()
     return entry(FROM, FROM, replicas=1, exit_code=0, distance=rows)
@@ -202,9 +207,10 @@ def fleet(ctx: Context, size: int) -> Entry:
 
 def resumed(ctx: Context) -> Entry:
     """A blue/green run is killed while green syncs, and resumed. The time is that until its first action."""
-    two(ctx, PATCH)
-    upgrade(ctx, PATCH[1], kill_at=entered("syncing")).killed()
-    run = resume(ctx).finish()
+    cluster, _ = built(ctx, *PATCH, make=build_operated, namespace=ctx.name, blue_green=True)
+    on = ("-n", cluster.namespace, "--as-operator", "--yes")
+    Baoctl(ctx, "upgrade", "bluegreen", *on, "--to", PATCH[1], kill_at=entered("syncing")).killed()
+    run = Baoctl(ctx, "resume", *on).finish()
     lease = next(it for it in run.events if it.type == "leaseAcquired")
     action = next(it for it in run.events if it.type == "actionStarted")
     rows = [
@@ -229,7 +235,14 @@ def table(entries: Sequence[Entry]) -> Iterator[str]:
 
 
 SCENARIOS = [
-    Scenario(f"distance-{name}", Stage.BENCH, f"{summary}, near and {ROUND_TRIP_MS} ms away", body, alone=True)
+    Scenario(
+        f"distance-{name}",
+        Stage.BENCH,
+        f"{summary}, near and {ROUND_TRIP_MS} ms away",
+        body,
+        alone=True,
+        needs_operator=body is resumed,
+    )
     for name, summary, body in (
         ("three", "three servers", partial(reads, replicas=3)),
         ("one-tls", "one server with TLS", partial(reads, replicas=1, tls=True)),

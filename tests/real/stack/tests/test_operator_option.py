@@ -15,6 +15,7 @@ from stack.errors import NotAvailable, StackError
 
 SCENARIOS = {
     "operator-restore-slow-link",
+    "distance-resume",
     "job-bluegreen",
     "job-pause",
     "job-pipeline-operator",
