@@ -15,9 +15,18 @@ pub(crate) async fn connect(
     destinations: &Destinations,
     request: &Request,
 ) -> Result<Session<Tls, SystemClock>, Error> {
-    let session = connect_with(destinations, request, None).await?;
+    let kubernetes = open(destinations, request, sharing(request)).await?;
+    let session = open_session(request, kubernetes, None).await?;
     session.announce_credentials(request.screen);
     Ok(session)
+}
+
+pub(crate) const fn sharing(request: &Request) -> Sharing {
+    if request.goal.may_begin() {
+        Sharing::Examination
+    } else {
+        Sharing::Responses
+    }
 }
 
 /// Connects without a message. `token` replaces the credential that the request would select.

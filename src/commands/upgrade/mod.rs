@@ -19,7 +19,7 @@ use futures::future::{Either, select};
 use tokio::sync::Notify;
 
 use super::{
-    connect::{Destinations, Tls, first_reads::Sharing, for_upgrade, session::Session},
+    connect::{Destinations, Tls, for_upgrade, session::Session},
     output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
     pause::end_lone_pause,
     preflight::first_observation::FirstObservation,
@@ -51,11 +51,7 @@ pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
     let is_standing = request.policy().is_unattended();
     let mut kube = None;
     let ended = Box::pin(async {
-        let sharing = if request.goal.may_begin() {
-            Sharing::Examination
-        } else {
-            Sharing::Responses
-        };
+        let sharing = for_upgrade::sharing(&request);
         let kubernetes = for_upgrade::open(&Destinations::default(), &request, sharing).await?;
         kube = Some(Rc::clone(&kubernetes.kube));
         // A person pastes the printed commands, and has neither the pod's files nor its account.
