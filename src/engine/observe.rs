@@ -110,6 +110,12 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         Ok(cluster) => blue_green::named(ports, cluster).await,
         Err(error) => return blind(clock, error.into()),
     };
+    // A chart cluster was just read from its StatefulSet and pods, and those reads update the caches.
+    let freshness = if cluster.chart.is_some() {
+        Freshness::Watched
+    } else {
+        freshness
+    };
     let (voters, read_replicas, budget, active_jobs, colours, hook) = futures::join!(
         blue_green::voters(&kube, &cluster, freshness),
         kube.workload(&cluster, Pool::ReadReplicas, freshness),

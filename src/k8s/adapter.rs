@@ -191,8 +191,11 @@ impl<C: Clock + 'static> Kube<C> {
         let Some((set, chart)) = self.chart_set(Freshness::Fresh).await? else {
             return Ok(None);
         };
-        let pods = self.list("pods", &chart.selector).await?.0;
-        let cluster = self.chart_cluster(set, chart.clone(), pods, Freshness::Fresh);
+        let ((pods, _), notes) = futures::try_join!(
+            self.list("pods", &chart.selector),
+            self.notes(Freshness::Fresh)
+        )?;
+        let cluster = self.chart_cluster(set, chart.clone(), pods, &notes);
         let cluster = cluster.await?;
         self.chart.get_or_init(|| chart);
         Ok(Some(cluster))

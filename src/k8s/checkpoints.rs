@@ -26,10 +26,13 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
             return Ok(cluster.clone());
         }
         if let RunStore::Lease = self.layout().store {
-            let found = self.chart_set(freshness).await?;
-            let (set, chart) = found.ok_or_else(|| PortError::NotFound(self.what()))?;
-            let pods = self.pods(freshness).await?;
-            return self.chart_cluster(set, chart, pods, freshness).await;
+            let (found, pods, notes) = futures::join!(
+                self.chart_set(freshness),
+                self.pods(freshness),
+                self.notes(freshness)
+            );
+            let (set, chart) = found?.ok_or_else(|| PortError::NotFound(self.what()))?;
+            return self.chart_cluster(set, chart, pods?, &*notes?).await;
         }
         let watched = match freshness {
             Freshness::Watched => self.watched_object().await,

@@ -49,11 +49,10 @@ impl<C: Clock + 'static> Kube<C> {
         set: Rc<StatefulSet>,
         chart: Chart,
         pods: Vec<Rc<core::v1::Pod>>,
-        freshness: Freshness,
+        notes: &Notes,
     ) -> Result<Cluster, PortError> {
         let workload = self.workloads.of(Rc::clone(&set), pods.clone())?;
-        let notes = self.notes(freshness).await?;
-        let mut cluster = cluster_of(&set, chart, &self.reference, &workload.pods, &notes)?;
+        let mut cluster = cluster_of(&set, chart, &self.reference, &workload.pods, notes)?;
         self.identify_chart(&cluster, &pods).await?;
         self.correct_scheme(&mut cluster);
         self.chart_hold.replace(super::hold::of(&set));
