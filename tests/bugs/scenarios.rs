@@ -241,9 +241,9 @@ name: baoctl is suspended just before an eviction, and another server hangs mean
 cluster: { strategy: chart, leader: 0, budget: false, roundTrip: 200ms }
 to: 2.7.2
 faults:
-  - when: { event: podDone, pod: prod-2, after: 3900ms }
+  - when: { event: podDone, pod: prod-2, after: 3100ms }
     what: { suspend: { for: 8s } }
-  - when: { event: podDone, pod: prod-2, after: 4900ms }
+  - when: { event: podDone, pod: prod-2, after: 4100ms }
     what: { freezeNode: { on: prod-2, for: 20s } }
 expect: { exit: 0 }
 "
