@@ -3,6 +3,7 @@
 
 use std::fmt::Debug;
 
+use futures::{StreamExt as _, stream::FuturesOrdered};
 use k8s_openapi::api::{apps::v1::StatefulSet, core::v1::Namespace};
 use kube::{Api, Client, ResourceExt, api::ListParams, core::DynamicObject};
 use serde::de::DeserializeOwned;
@@ -24,6 +25,9 @@ use crate::{
     },
     ports::PortError,
 };
+
+/// How many chart clusters are read at once. Each needs its Lease.
+const READS_AT_ONCE: usize = 16;
 
 /// The number of objects per page. A parsed OpenBaoCluster takes about 100 KB, most of it for
 /// `managedFields`.
@@ -70,13 +74,25 @@ pub(crate) async fn each_cluster(
             Some(namespace) => Api::<StatefulSet>::namespaced(client.clone(), namespace),
             None => Api::all(client.clone()),
         };
+        let mut reads = FuturesOrdered::new();
         let listed = each_object(&api, "statefulsets", filter.selector, async |set| {
             if let Some(chart) = chart::chart(&set) {
-                let cluster = chart::listed(client, &set, chart, &reference(&set)).await;
-                found(reference(&set), Platform::Chart, cluster.into());
+                reads.push_back(async move {
+                    let name = reference(&set);
+                    let cluster = chart::listed(client, &set, chart, &name).await;
+                    (name, cluster)
+                });
+            }
+            if reads.len() >= READS_AT_ONCE
+                && let Some((name, cluster)) = reads.next().await
+            {
+                found(name, Platform::Chart, cluster.into());
             }
         });
         results.push(listed.await);
+        while let Some((name, cluster)) = reads.next().await {
+            found(name, Platform::Chart, cluster.into());
+        }
     }
     let is_any_listed = results.iter().any(Result::is_ok);
     let errors = results.into_iter().filter_map(Result::err);
