@@ -24,6 +24,9 @@ const FOR_GOOD: Duration = Duration::from_hours(24);
 /// The extra time allowed for request deadlines to expire when nothing responds.
 const OF_DEADLINES: Duration = Duration::from_secs(75);
 
+/// How long the pod of a hung server stays Ready. The wait for a green pod begins again after that.
+const UNTIL_UNREADY: Duration = Duration::from_mins(1);
+
 /// A delay that places the hang in the middle of the work that follows a write.
 const A_MOMENT: Duration = Duration::from_millis(1500);
 
@@ -53,7 +56,9 @@ impl Still {
             Self::Cluster if played.halt() == Some(HaltReason::SnapshotFailed) => {
                 FIRST_BYTE + OF_DEADLINES
             }
-            Self::Cluster if scenario.cluster.is_blue_green() => START_TIMEOUT + OF_DEADLINES,
+            Self::Cluster if scenario.cluster.is_blue_green() => {
+                UNTIL_UNREADY + START_TIMEOUT + OF_DEADLINES
+            }
             Self::Network | Self::Cluster => Duration::from_secs(300) + OF_DEADLINES,
         }
     }
