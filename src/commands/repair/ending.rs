@@ -300,7 +300,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let keeps_code = matches!(failure, Failure::Lease(_) | Failure::Stopped(_));
         let hint = match &failure {
             Failure::Lease(halt) if halt.reason == HaltReason::LeaseLost => {
-                "Another process has finished or cancelled this repair"
+                "No repair is recorded now. Another process may have finished or cancelled it"
             }
             _ => "The cluster's data is unchanged",
         };
