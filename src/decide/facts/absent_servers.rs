@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
+    cluster::Cluster,
     inventory::Inventory,
     kubernetes::workload::Workload,
     names::PodName,
     observation::Observation,
+    platform::ApiGroup,
     server::raft::{Membership, Peer},
 };
 
@@ -72,6 +74,18 @@ pub(crate) fn scale_up_warning(observed: &Observation, inventory: &Inventory) ->
     })
 }
 
+/// The command that sets the replicas of a StatefulSet.
+pub(crate) fn scale(cluster: &Cluster, set: &Workload, replicas: u32) -> Command {
+    let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words).arg(&set.name);
+    // Operator 0.7.1 denies `scale`, which earlier ones allow without `--as-operator`.
+    if cluster.operator.group == ApiGroup::KubeBao {
+        kubectl("patch statefulset")
+            .merge_patch(&serde_json::json!({ "spec": { "replicas": replicas } }))
+    } else {
+        kubectl("scale statefulset").arg(format!("--replicas={replicas}"))
+    }
+}
+
 /// The command that starts the absent voters again, if there are any.
 pub(crate) fn scale_back(
     observed: &Observation,
@@ -87,15 +101,12 @@ pub(crate) fn scale_back(
         .filter_map(|it| it.ordinal_in(&set.name))
         .max()?;
     let replicas = last.saturating_add(1);
-    let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
     let command = if cluster.platform().is_reconciled() && cluster.spec.replicas < replicas {
-        kubectl("patch openbaocluster")
+        Command::kubectl(&cluster.reference.namespace, "patch openbaocluster")
             .arg(&cluster.reference.name)
             .merge_patch(&serde_json::json!({ "spec": { "replicas": replicas } }))
     } else {
-        kubectl("scale statefulset")
-            .arg(&set.name)
-            .arg(format!("--replicas={replicas}"))
+        scale(cluster, set, replicas)
     };
     let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
     // After `kubectl scale`, Helm 4 reports a conflict when the values change the replica count.

@@ -4,7 +4,7 @@ use super::View;
 use crate::{
     decide::{
         facts::{
-            image_version, members,
+            absent_servers, image_version, members,
             storage_advice::{self, Release},
             storage_type, versions,
         },
@@ -27,7 +27,6 @@ use crate::{
             workload::{Pod, UpdateStrategy, Workload},
         },
         names::PodName,
-        platform::ApiGroup,
         repair::{ClaimState, Contents, Goal, Method, Repair, Request, SealKey, Step, Volume},
         survey::Login,
         version::Version,
@@ -123,16 +122,6 @@ pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
         return Ok(());
     };
     let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words);
-    // Operator 0.7.1 denies `scale`, which earlier ones allow without `--as-operator`.
-    let stop = if cluster.operator.group == ApiGroup::KubeBao {
-        kubectl("patch statefulset")
-            .arg(&set.name)
-            .merge_patch(&serde_json::json!({ "spec": { "replicas": 0 } }))
-    } else {
-        kubectl("scale statefulset")
-            .arg(&set.name)
-            .arg("--replicas=0")
-    };
     Err(Refusal::new(format!(
         "the read replicas in {} would keep serving the old data",
         set.name
@@ -143,7 +132,7 @@ pub(super) fn no_read_replicas(view: &View) -> Result<(), Refusal> {
             .arg(&cluster.reference.name)
             .merge_patch(&serde_json::json!({ "spec": { "paused": true } })),
     )
-    .run("Then stop them", stop)
+    .run("Then stop them", absent_servers::scale(cluster, set, 0))
     .hint("After the repair, give them new volumes before you unpause the operator"))
 }
 
