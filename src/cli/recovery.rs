@@ -260,6 +260,9 @@ pub struct MigrateArgs {
     /// Do not try the new configuration on a throwaway server first
     #[arg(long)]
     no_trial: bool,
+    /// Continue although OpenBao loses the issuer of identity tokens. The old files are kept
+    #[arg(long, hide_short_help = true)]
+    accept_data_loss: bool,
     #[command(flatten)]
     pub(crate) arguments: RepairArgs,
 }
@@ -458,6 +461,7 @@ impl RecoveryCommand {
                 }
                 options.source.clone_from(&it.from);
                 options.skips_trial = it.no_trial;
+                options.accepts_data_loss = it.accept_data_loss;
                 let goal = it.store.clone().map(|store| Goal::Use { store });
                 let requested = RequestedRepair::Goal(goal.unwrap_or(Goal::Migrate));
                 (&it.cluster, requested, &it.arguments)

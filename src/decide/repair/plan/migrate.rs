@@ -242,12 +242,25 @@ impl<'a> Draft<'a> {
                  namespaces, and create them again on Raft",
             ));
         }
-        self.warnings.extend(source.has_issuer.then(|| {
-            "OpenBao loses the issuer of identity tokens in the migration. Note the issuer in \
-             identity/oidc/config, and write it again afterwards"
-                .to_owned()
-        }));
+        if source.has_issuer {
+            self.loses_issuer();
+        }
         Ok(())
+    }
+
+    /// Without the issuer, other systems reject the cluster's identity tokens, so `--yes` alone is no consent.
+    fn loses_issuer(&mut self) {
+        let why = "OpenBao loses the issuer of identity tokens in the migration. Note the issuer \
+                   in identity/oidc/config, and write it again afterwards"
+            .to_owned();
+        let options = &self.request.options;
+        if options.accepts_data_loss || options.is_prompted || options.previews_values {
+            return self.warnings.push(why);
+        }
+        let command = self.request.command(&self.cluster.reference);
+        self.obstacles.push(
+            Refusal::new(why).run("When you have noted it", command.arg("--accept-data-loss")),
+        );
     }
 
     /// The version that last used a store.

@@ -401,21 +401,22 @@ fn postgresql_servers_are_replaced_leader_last_and_only_while_all_are_healthy() 
 }
 
 #[test]
-fn a_custom_issuer_causes_a_warning() {
-    for (stores, expected) in [
-        ("file . 100 2.6.2", false),
-        ("file . 100 2.6.2 issuer", true),
-    ] {
-        let mut case = standalone();
-        case.find(stores);
+fn the_loss_of_a_custom_issuer_needs_a_prompt_or_the_printed_flag() {
+    let mut case = standalone();
+    case.find("file . 100 2.6.2 issuer");
+    let refusal = case.plan(None).expect_err("no consent");
+    assert_eq!(
+        commands(&refusal.next_steps),
+        "baoctl migrate prod -n vault --accept-data-loss"
+    );
+    for is_prompted in [false, true] {
+        case.request.options.is_prompted = is_prompted;
+        case.request.options.accepts_data_loss = !is_prompted;
         let plan = propose(&case.request, None, None, &case.view().0)
             .expect("a proposal")
             .accepted()
             .expect("a plan");
-        assert_eq!(
-            plan.warnings.concat().contains("identity/oidc/config"),
-            expected
-        );
+        assert!(plan.warnings.concat().contains("identity/oidc/config"));
     }
 }
 
