@@ -13,11 +13,13 @@
 #   its account may only read (docs/reference/permissions.md#read-only-access). Use
 #   expiring tokens:
 #     kubectl create serviceaccount baoctl-check -n vault
-#     baoctl rbac prod -n vault --for status --subject serviceaccount:baoctl-check | kubectl apply -f -
+#     baoctl rbac prod -n vault --for read-only --subject serviceaccount:baoctl-check | kubectl apply -f -
 #     kubectl create token baoctl-check -n vault --duration 720h
 #     kubectl create serviceaccount baoctl -n vault
 #     baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
 #     kubectl create token baoctl -n vault --duration 720h
+# - The variable OPENBAO_CA, because the read-only account cannot read the CA's Secret:
+#     kubectl get secret prod-tls-ca -n vault -o jsonpath='{.data.ca\.crt}' | base64 -d
 #
 # If the runner is lost, or after the exit codes 10, 124, 130 and 143, re-run the failed
 # job to finish the upgrade. Investigate any other exit code first (docs/guides/runbook.md).
@@ -64,6 +66,7 @@ jobs:
       - name: Preflight
         env:
           KUBECONFIG_TEXT: ${{ secrets.KUBECONFIG }}
+          BAO_CACERT_BYTES: ${{ vars.OPENBAO_CA }}
         run: |
           umask 077
           export KUBECONFIG="$RUNNER_TEMP/kubeconfig"

@@ -14,11 +14,13 @@
 #   its account may only read (docs/reference/permissions.md#read-only-access). Use
 #   expiring tokens:
 #     kubectl create serviceaccount baoctl-check -n vault
-#     baoctl rbac prod -n vault --for status --subject serviceaccount:baoctl-check | kubectl apply -f -
+#     baoctl rbac prod -n vault --for read-only --subject serviceaccount:baoctl-check | kubectl apply -f -
 #     kubectl create token baoctl-check -n vault --duration 720h
 #     kubectl create serviceaccount baoctl -n vault
 #     baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
 #     kubectl create token baoctl -n vault --duration 720h
+# - The file ca.pem in your repository, because that account cannot read the CA's Secret:
+#     kubectl get secret prod-tls-ca -n vault -o jsonpath='{.data.ca\.crt}' | base64 -d > ca.pem
 #
 # The operator's admission policies let only its ServiceAccount change the StatefulSet,
 # so the upgrade passes --as-operator. If that account has another name, change it below
@@ -43,7 +45,7 @@ preflight:
     - if: $CI_PIPELINE_SOURCE == "merge_request_event"
       changes: [.gitlab-ci.yml]
   script:
-    - baoctl preflight prod -n vault $UPGRADE -o json > preflight.json
+    - baoctl preflight prod -n vault $UPGRADE --ca-cert ca.pem -o json > preflight.json
   after_script:
     - cat preflight.json
   artifacts:

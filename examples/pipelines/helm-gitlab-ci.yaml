@@ -59,7 +59,7 @@ upgrade:
 
 # Checks a merge request against the live cluster, and changes nothing. A merge request can
 # edit this job, so give the environment `openbao-check` its own read-only credentials:
-# - The Role from `baoctl rbac openbao -n vault --kind statefulset --for status`.
+# - The Role from `baoctl rbac openbao -n vault --kind statefulset --for read-only`.
 # - A read-only token (docs/reference/permissions.md#read-only-access).
 check:
   image: *image

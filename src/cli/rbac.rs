@@ -81,6 +81,9 @@ pub struct RbacArgs {
 pub enum PurposeArg {
     /// `baoctl status`
     Status,
+    /// `baoctl preflight` in the job of a pull request. Unlike status, it cannot use the operator's
+    /// login or read the Secret of its CA
+    ReadOnly,
     /// `baoctl pause`
     Pause,
     /// `baoctl preflight` for a rolling upgrade. Preflight checks the account's permissions, so
@@ -107,7 +110,7 @@ pub enum PurposeArg {
 impl From<PurposeArg> for Purpose {
     fn from(purpose: PurposeArg) -> Self {
         match purpose {
-            PurposeArg::Status => Self::Status,
+            PurposeArg::Status | PurposeArg::ReadOnly => Self::Status,
             PurposeArg::Pause => Self::Pause,
             PurposeArg::Preflight => Self::Preflight,
             PurposeArg::Rolling => Self::Rolling,

@@ -13,7 +13,7 @@ use crate::{
         access,
         change::{OperatorAccount, StepDownArg},
         kind::KindArg,
-        rbac::RbacArgs,
+        rbac::{PurposeArg, RbacArgs},
         target::TargetArgs,
     },
     error::Error,
@@ -91,6 +91,7 @@ pub(super) async fn run(
             logs_in_as: service_account(arguments)?,
             storage,
             omits_trial: arguments.no_trial,
+            omits_credentials: arguments.purpose == PurposeArg::ReadOnly,
             step_down: arguments.step_down_via.unwrap_or_default(),
         };
         let mut grants = if let Some(live) = &live {
@@ -243,6 +244,7 @@ pub(super) struct Account {
     /// The storage that `--for new-volume` is limited to.
     pub(super) storage: ReplaceableStorage,
     pub(super) omits_trial: bool,
+    pub(super) omits_credentials: bool,
     pub(super) step_down: StepDownArg,
 }
 
@@ -287,6 +289,9 @@ impl Account {
             .map(|(namespace, name)| (&**namespace, &**name));
         let mut grants =
             Grants::least_in(groups, purpose.base(), kind, cluster, operator, subjects);
+        if self.omits_credentials {
+            grants.withhold_credentials();
+        }
         if let Some(name) = self.logs_in_as.as_ref()
             && purpose != Purpose::Pause
         {

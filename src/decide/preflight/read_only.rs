@@ -7,6 +7,7 @@ use crate::model::{
         CheckId, Need,
         finding::{Finding, Verdict},
     },
+    server::login_failure::{LoginFailure, NoJwt},
     survey::{Permission, Survey},
 };
 
@@ -38,11 +39,23 @@ pub(super) fn adapt(preflight: &Preflight<'_>, has_trial: bool, findings: &mut [
     if survey.config.known().is_none() {
         unchecked.push("the configuration".to_owned());
     }
-    if survey.login_deferred {
+    let lacks_login = survey.login.unknown().is_some()
+        && matches!(
+            survey.login_failure,
+            Some(LoginFailure::NoJwt {
+                cause: NoJwt::Forbidden,
+                ..
+            })
+        );
+    if survey.login_deferred || lacks_login {
         unchecked.push("the login, Raft".to_owned());
     }
     for finding in &mut *findings {
         let id = finding.id;
+        if lacks_login && [Some(id), finding.blocked_by].contains(&Some(CheckId::AuthLogin)) {
+            *finding = Finding::skipped(id, "this account may not log in");
+            continue;
+        }
         let is_unchecked = match id {
             CheckId::TrialServer => has_trial,
             _ if id.needs(Need::BlueGreenReads) => finding.verdict == Verdict::Unknown,

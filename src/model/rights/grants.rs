@@ -311,6 +311,13 @@ impl Grants {
             why: vec!["to request a token for the login"],
         });
     }
+
+    /// Removes the operator's login, whose token can take a snapshot and change Raft, and the Secret of its
+    /// CA, which has the private key.
+    pub(crate) fn withhold_credentials(&mut self) {
+        let rules = &mut self.roles[0].rules;
+        rules.retain(|it| !["serviceaccounts/token", "secrets"].contains(&it.resource));
+    }
 }
 
 fn on_cluster(

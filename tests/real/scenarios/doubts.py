@@ -6,7 +6,7 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from fixture.cluster import OpenBaoCluster
+from fixture.cluster import OpenBaoCluster, ca_of
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
@@ -127,22 +127,29 @@ def beside_operator(ctx: Context, strategy: str) -> Entry:
     cluster.patch("openbaoclusters", cluster.name, {"spec": {"image": None}}, "kubectl-patch")
     cluster.wait()
     writer = _account(ctx, cluster, "deploy", "--for", strategy, "--as-operator")
-    reader = _account(ctx, cluster, "check", "--for", "status")
+    reader = _account(ctx, cluster, "check", "--for", "read-only")
     pods = pod_uids(cluster)
 
-    def baoctl(command: str, *flags: str, code: int = 0, kubeconfig: Path = writer) -> Baoctl:
+    def baoctl(command: str, *flags: str, code: int = 0) -> Baoctl:
         ctx.say(f"  baoctl {command} {shlex.join(flags)}")
         output = "ndjson" if command.startswith("upgrade") else "json"
-        return Baoctl(ctx, *command.split(), *on, *flags, output=output, kubeconfig=kubeconfig).finish(code)
+        return Baoctl(ctx, *command.split(), *on, *flags, output=output, kubeconfig=writer).finish(code)
 
     def declare(version: str) -> None:
         cluster.patch("openbaoclusters", cluster.name, {"spec": {"version": version}}, "kubectl-patch")
 
     upgrade = f"upgrade {strategy}"
-    expect(baoctl("preflight", "--to", TO, kubeconfig=reader).result, "warn", "did not check", "kube.permissions")
     passed = baoctl("preflight", "--to", TO, "--as-operator").result
     expect(passed, "pass", f"contains OpenBao {TO}")
     expect(passed, "pass", "TTL", "auth.login")
+    # The login's ServiceAccount exists by now, so only the Role keeps the reader from using it.
+    ca = ca_of(cluster.api, cluster.namespace, cluster.name)
+    (ca_file := Path(ctx.workdir, "ca.pem")).write_text(ca)
+    for flags, variables in ((("--ca-cert", str(ca_file)), {}), ((), {"BAO_CACERT_BYTES": ca})):
+        words = ("preflight", *on, "--to", TO, *flags)
+        read = Baoctl(ctx, *words, output="json", kubeconfig=reader, environment=variables).finish().result
+        expect(read, "warn", "the login, Raft", "kube.permissions")
+        expect(read, "skipped", "may not log in", "auth.login")
     for command, consent in (("preflight", ()), (upgrade, ("--yes",))):
         refused = baoctl(command, "--to", MISSING, "--as-operator", *consent, code=REFUSED).result
         expect(refused, "fail", "cannot be pulled")

@@ -32,13 +32,17 @@ pub(super) fn installed(replicas: u32, rest: &str) -> Cluster {
     cluster
 }
 
-pub(super) fn with_role(mut cluster: Cluster, purpose: Purpose, trial: TrialArgs) -> Cluster {
+pub(super) fn with_role(cluster: Cluster, purpose: Purpose, trial: TrialArgs) -> Cluster {
     let account = Account {
         omits_trial: trial.is_waived,
         holds_rollout: true,
         ..Account::default()
     };
-    for role in for_cluster(&cluster.discovered(), purpose, &account, &[]).roles {
+    with_account(cluster, purpose, &account)
+}
+
+pub(super) fn with_account(mut cluster: Cluster, purpose: Purpose, account: &Account) -> Cluster {
+    for role in for_cluster(&cluster.discovered(), purpose, account, &[]).roles {
         cluster.world.lock().kubernetes.bind_role(USER, role);
     }
     cluster

@@ -14,9 +14,11 @@ use super::{
     blue_green::on_a_thread,
     cluster::{Cluster, DONE, REFUSED},
     cure::set_tag,
-    everyday::{append, object, with_role},
+    everyday::{append, object, with_account, with_role},
 };
-use crate::{cli::trial::TrialArgs, model::rights::Purpose, sim::kubernetes::Kind};
+use crate::{
+    cli::trial::TrialArgs, commands::rbac::Account, model::rights::Purpose, sim::kubernetes::Kind,
+};
 
 const RESOURCE: (Kind, &str) = (Kind::OpenBaoCluster, "prod");
 const WAIVERS: [&str; 3] = [
@@ -238,12 +240,21 @@ fn each_doubt_stops_all_commands_until_its_flag_waives_it() {
 #[test]
 fn a_read_only_role_checks_an_operator_cluster_and_names_what_it_omits() {
     on_a_thread(|| {
-        for (shape, replicas) in [("", 1), ("", 3), ("strategy: blueGreen,", 3)] {
+        for (shape, replicas, omits_credentials) in [
+            ("", 1, true),
+            ("", 3, true),
+            ("", 3, false),
+            ("strategy: blueGreen,", 3, true),
+        ] {
             let cluster = Cluster::new(&format!(
                 "name: reader\nto: 2.6.3\ncluster: {{ {shape} replicas: {replicas}, leader: 0 }}\n"
             ));
             cluster.wait(Duration::from_secs(5));
-            let mut cluster = with_role(cluster, Purpose::Status, TrialArgs::default());
+            let account = Account {
+                omits_credentials,
+                ..Account::default()
+            };
+            let mut cluster = with_account(cluster, Purpose::Status, &account);
             let before = object(&cluster, RESOURCE.0, RESOURCE.1);
             let findings = cluster.preflight_findings("--to 2.6.3 --allow-downtime", None);
             let stopping: Vec<_> = findings.iter().filter(|it| it.verdict.stops()).collect();
@@ -252,6 +263,10 @@ fn a_read_only_role_checks_an_operator_cluster_and_names_what_it_omits() {
             let message = &result.expect("a finding").message;
             assert!(
                 message.contains("did not check") && message.contains("kube.admission"),
+                "{message}"
+            );
+            assert!(
+                !omits_credentials || message.contains("the login"),
                 "{message}"
             );
             assert_eq!(
