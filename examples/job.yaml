@@ -74,7 +74,7 @@ spec:
       containers:
         - name: baoctl
           # The release's image in your registry, preferably pinned by digest.
-          image: registry.example.com/baoctl:0.8.0
+          image: registry.example.com/baoctl:0.9.0
           command: [baoctl]
           # An irreversible upgrade also requires --accept-one-way=2.7, and --snapshot with
           # a file on a volume that outlives the pod.

@@ -31,7 +31,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.8.0
+          image: registry.example.com/baoctl:0.9.0
           command: [baoctl]
           args: [pause, prod, --namespace=vault, --reason=gitops-sync, --wait, --timeout=20m]
           securityContext:
@@ -73,7 +73,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: baoctl
-          image: registry.example.com/baoctl:0.8.0
+          image: registry.example.com/baoctl:0.9.0
           command: [baoctl]
           workingDir: /snapshots
           # The target is spec.version and spec.image. If they match the running servers, this

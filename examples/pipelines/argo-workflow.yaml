@@ -55,7 +55,7 @@ spec:
 
     - name: preflight
       container: &container
-        image: registry.example.com/baoctl:0.8.0-shell
+        image: registry.example.com/baoctl:0.9.0-shell
         command: [sh, -c]
         args:
           - baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > /out/preflight.json

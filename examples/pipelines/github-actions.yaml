@@ -57,7 +57,7 @@ jobs:
     if: github.event_name == 'pull_request'
     runs-on: ubuntu-24.04
     container:
-      image: registry.example.com/baoctl:0.8.0-shell
+      image: registry.example.com/baoctl:0.9.0-shell
       # The image's own user cannot write to the runner's directories.
       options: --user 0
     environment: openbao-preflight
@@ -87,7 +87,7 @@ jobs:
     if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     container:
-      image: registry.example.com/baoctl:0.8.0-shell
+      image: registry.example.com/baoctl:0.9.0-shell
       # The image's own user cannot write to the runner's directories.
       options: --user 0
     environment: openbao

@@ -34,7 +34,7 @@ variables:
 
 default:
   image:
-    name: registry.example.com/baoctl:0.8.0-shell
+    name: registry.example.com/baoctl:0.9.0-shell
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
 

@@ -22,7 +22,7 @@ jobs:
   upgrade:
     runs-on: self-hosted
     container:
-      image: registry.example.com/baoctl:0.8.0-shell
+      image: registry.example.com/baoctl:0.9.0-shell
       # The image's own user cannot write to the runner's directories.
       options: --user 0
       volumes: ["/snapshots:/snapshots"]

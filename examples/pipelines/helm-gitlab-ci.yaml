@@ -19,7 +19,7 @@
 # the pods fail, Helm restores the old template while some pods are already upgraded.
 upgrade:
   image: &image
-    name: registry.example.com/baoctl:0.8.0-shell
+    name: registry.example.com/baoctl:0.9.0-shell
     # The image's entrypoint is baoctl, but the runner needs to start a shell.
     entrypoint: [""]
   variables: &variables

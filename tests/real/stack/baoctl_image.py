@@ -13,7 +13,7 @@ from . import oci, paths, program
 from .errors import StackError
 
 # The name in examples/job.yaml. The node has the image, so nothing is pulled.
-REFERENCE = "registry.example.com/baoctl:0.8.0"
+REFERENCE = "registry.example.com/baoctl:0.9.0"
 _CONTAINERFILE = paths.REPOSITORY / "docs/packaging/Containerfile"
 _SUPPORTED = ["ARG", "FROM", "COPY", "COPY", "ENV", "USER", "ENTRYPOINT"]
 
