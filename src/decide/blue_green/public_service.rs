@@ -11,6 +11,8 @@ use crate::{
     },
     model::{
         cluster::Cluster,
+        explanation::Cause,
+        fact::Fact,
         names::PodName,
         run::{action::Action, blocker::Blocker},
     },
@@ -35,14 +37,7 @@ pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         // without waiting. The incoming standbys forward requests to this leader.
         Some(leader) if falling.owns(&leader.pod.name) => {
             let open = world.history.pending_step_down().is_some();
-            let back = || moved(world, &falling).filter(|next| matches!(next, Decision::Act(_)));
-            let says = |pod: &PodName| {
-                let node = world.observed.node(pod);
-                node.is_some_and(|node| node.health.known().is_some())
-            };
-            (!open && falling.names.iter().all(says))
-                .then(back)
-                .flatten()
+            moved(world, &falling).filter(|next| !open && matches!(next, Decision::Act(_)))
         }
         Some(_) => None,
         None => has_stepped_down(world, &falling)
@@ -63,7 +58,10 @@ fn has_stepped_down(world: &World<'_>, falling: &Side<'_>) -> bool {
     nobody && pending.is_some_and(|asked| asked.accepted && falling.owns(&asked.node.name))
 }
 
-/// Points the Service at this side, once all of its pods are ready.
+/// Points the Service at this side, once all of its pods are Ready and their servers respond.
+///
+/// A hung server can stay Ready for a minute, and would get its share of the clients. The other
+/// side's standbys forward to the new leader within seconds.
 fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
     let parts = world.observed.colour_parts.known()?.as_ref()?;
     let public_service = parts.public_service.as_ref()?;
@@ -73,7 +71,7 @@ fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
     let away: Vec<Blocker> = to
         .names
         .iter()
-        .filter_map(|name| unready(to, name))
+        .filter_map(|name| unready(to, name).or_else(|| silent(world, name)))
         .collect();
     Some(if away.is_empty() {
         Decision::Act(Action::MoveService {
@@ -103,6 +101,18 @@ pub(super) fn followed(sides: &Sides<'_>) -> Option<Decision> {
         .filter(|pod| !rising.owns(pod));
     let pods: Vec<PodName> = missing.chain(strange).cloned().collect();
     (!pods.is_empty()).then(|| Decision::wait(Blocker::EndpointsLag { pods }))
+}
+
+fn silent(world: &World<'_>, pod: &PodName) -> Option<Blocker> {
+    let why = match world.observed.node(pod).map(|it| &it.health) {
+        Some(Fact::Known(_)) => return None,
+        Some(Fact::Unknown(why)) => why.clone(),
+        None => Cause::NotRead.because("it was not queried"),
+    };
+    Some(Blocker::NodeSilent {
+        pod: pod.clone(),
+        why,
+    })
 }
 
 /// Why the named pod cannot serve clients, if it cannot.

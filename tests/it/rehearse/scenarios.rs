@@ -346,6 +346,29 @@ fn a_lease_that_cannot_be_renewed_ends_the_run() {
     assert!(told.contains("could not renew the Lease"), "{told}");
 }
 
+#[test]
+#[ignore = "long"]
+fn clients_are_not_moved_to_a_green_server_that_hangs_at_the_step_down() {
+    let folder = tempfile::tempdir().expect("a directory");
+    let file = folder.path().join("scenario.yaml");
+    let mut has_met_the_step_down = false;
+    for write in 30..35 {
+        let scenario = format!(
+            "name: green hangs\nto: 2.7.2\ncluster: {{ strategy: blueGreen, leader: 1 \
+             }}\nfaults:\n- when: {{ write: {write} }}\n  what: {{ freezeNode: {{ on: prod-2, \
+             for: 20s }} }}\n"
+        );
+        fs::write(&file, scenario).expect("a file");
+        let line = format!("--scenario {} --speed max -v", file.display());
+        let output = play("bluegreen", &line);
+        let told = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(0), "{told}");
+        let before = told.lines().take_while(|it| !it.contains("to step down"));
+        has_met_the_step_down |= before.last().is_some_and(|it| it.contains("hangs"));
+    }
+    assert!(has_met_the_step_down, "move the range of writes");
+}
+
 /// A transient API error must not fail a run, even before its first write.
 #[test]
 #[ignore = "long"]

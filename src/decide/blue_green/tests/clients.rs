@@ -35,6 +35,27 @@ fn the_service_switches_to_green_right_after_an_unplanned_election() {
 }
 
 #[test]
+fn the_service_does_not_switch_to_a_hung_server_that_is_still_ready() {
+    let mut stage = Stage::of("2.6.2");
+    stage.run_until(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
+    stage.lead(&stage.green.pod("prod", 1));
+    let hung = stage.green.pod("prod", 0);
+    let nodes = &mut stage.world.observed.nodes;
+    let healthy = nodes.insert(hung.clone(), NodeView::unknown("timed out"));
+    while let Decision::Act(action @ Action::Record { .. }) = stage.world.decide() {
+        stage.perform(&action);
+    }
+    assert_eq!(codes(&stage.world.decide()), ["NodeSilent"]);
+    let nodes = &mut stage.world.observed.nodes;
+    nodes.insert(hung, healthy.expect("a server"));
+    let revision = stage.green.clone();
+    assert_eq!(
+        stage.world.decide(),
+        Decision::Act(Action::MoveService { revision })
+    );
+}
+
+#[test]
 fn the_service_switches_to_a_new_leader_before_the_standbys_report_it() {
     let mut stage = Stage::of("2.6.2");
     stage.run_until(|_, decision| matches!(decision, Decision::Act(Action::StepDown { .. })));
