@@ -4,7 +4,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: baoctl-prod-rolling
+  name: baoctl-prod-rolling-a60e8579
   namespace: vault
 rules:
   # to read the OpenBaoCluster; to update the OpenBaoCluster
@@ -97,12 +97,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: baoctl-prod-rolling
+  name: baoctl-prod-rolling-a60e8579
   namespace: vault
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: baoctl-prod-rolling
+  name: baoctl-prod-rolling-a60e8579
 subjects:
   - kind: Group
     apiGroup: rbac.authorization.k8s.io
@@ -112,7 +112,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: baoctl-prod-bluegreen
+  name: baoctl-prod-bluegreen-a60e8579
   namespace: vault
 rules:
   # to read the OpenBaoCluster; to update the OpenBaoCluster
@@ -208,12 +208,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: baoctl-prod-bluegreen
+  name: baoctl-prod-bluegreen-a60e8579
   namespace: vault
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: baoctl-prod-bluegreen
+  name: baoctl-prod-bluegreen-a60e8579
 subjects:
   - kind: Group
     apiGroup: rbac.authorization.k8s.io
@@ -224,7 +224,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
-  name: baoctl-vault-prod-as-operator
+  name: baoctl-vault-prod-as-operator-a60e8579
   namespace: openbao-operator-system
 rules:
   # to impersonate the operator for writes that its admission policy restricts
@@ -236,12 +236,12 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
-  name: baoctl-vault-prod-as-operator
+  name: baoctl-vault-prod-as-operator-a60e8579
   namespace: openbao-operator-system
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
-  name: baoctl-vault-prod-as-operator
+  name: baoctl-vault-prod-as-operator-a60e8579
 subjects:
   - kind: Group
     apiGroup: rbac.authorization.k8s.io
@@ -250,7 +250,7 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: baoctl-vault-prod-as-operator
+  name: baoctl-vault-prod-as-operator-a60e8579
 rules:
   # to impersonate the groups of the operator's ServiceAccount
   - apiGroups: [""]
@@ -261,11 +261,11 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: baoctl-vault-prod-as-operator
+  name: baoctl-vault-prod-as-operator-a60e8579
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: baoctl-vault-prod-as-operator
+  name: baoctl-vault-prod-as-operator-a60e8579
 subjects:
   - kind: Group
     apiGroup: rbac.authorization.k8s.io

@@ -111,6 +111,7 @@ pub(super) async fn run(
                 other_sources(destinations, target, screen, &reference, writes).await,
             );
         }
+        grants.name_after_subjects();
         match screen.format {
             Format::Json => manifests::json(&mut text, &grants)?,
             _ => manifests::yaml(&mut text, &grants)?,
@@ -290,7 +291,7 @@ impl Account {
         let mut grants =
             Grants::least_in(groups, purpose.base(), kind, cluster, operator, subjects);
         if self.omits_credentials {
-            grants.withhold_credentials();
+            grants.make_read_only(cluster);
         }
         if let Some(name) = self.logs_in_as.as_ref()
             && purpose != Purpose::Pause

@@ -1,6 +1,11 @@
 //! The Roles that one account needs.
 
-use crate::model::{config::setting::ConfigSources, names::ClusterRef, platform::ApiGroup, trial};
+use std::collections::BTreeSet;
+
+use crate::model::{
+    blue_green::revision::hex_digest, config::setting::ConfigSources, names::ClusterRef,
+    platform::ApiGroup, trial,
+};
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
 
@@ -312,9 +317,23 @@ impl Grants {
         });
     }
 
+    /// Gives the Roles and their bindings names of their own. With shared names, applying the output for a
+    /// pipeline would take the access of a team away, or change what that team may do.
+    pub fn name_after_subjects(&mut self) {
+        let subjects: BTreeSet<String> = self.subjects.iter().map(Subject::to_string).collect();
+        if subjects.is_empty() {
+            return;
+        }
+        let digest = hex_digest(&Vec::from_iter(subjects).join("\n"));
+        for role in &mut self.roles {
+            role.name = format!("{}-{}", role.name, &digest[..8]);
+        }
+    }
+
     /// Removes the operator's login, whose token can take a snapshot and change Raft, and the Secret of its
     /// CA, which has the private key.
-    pub(crate) fn withhold_credentials(&mut self) {
+    pub(crate) fn make_read_only(&mut self, cluster: &ClusterRef) {
+        self.roles[0].name = format!("baoctl-{}-read-only", cluster.name);
         let rules = &mut self.roles[0].rules;
         rules.retain(|it| !["serviceaccounts/token", "secrets"].contains(&it.resource));
     }

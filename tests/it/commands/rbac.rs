@@ -50,6 +50,40 @@ fn rbac_prints_a_valid_role_and_binding_without_a_cluster() {
     }
 }
 
+fn items(flags: &str) -> Vec<Value> {
+    let line = format!("rbac prod -n vault {flags} -o json {OFFLINE}");
+    let list: Value = serde_json::from_str(&printed(&line)).expect("JSON");
+    list["items"].as_array().expect("items").clone()
+}
+
+#[test]
+fn the_objects_for_other_subjects_replace_none_of_the_earlier_ones() {
+    let names = |flags: &str| -> Vec<Value> {
+        let items = items(&format!("--as-operator=system/operator {flags}"));
+        items
+            .iter()
+            .map(|it| it["metadata"]["name"].clone())
+            .collect()
+    };
+    let team = names("--subject group:ops --subject serviceaccount:ci");
+    assert_eq!(team.len(), 6);
+    assert_eq!(team, names("--subject sa:vault:ci --subject group:ops"));
+    for other in ["--subject group:ops", "--subject user:ops", ""] {
+        assert!(names(other).iter().all(|it| !team.contains(it)), "{other}");
+    }
+}
+
+#[test]
+fn the_read_only_role_has_its_own_name_and_no_credential() {
+    let status = &items("--for status")[0];
+    let read_only = &items("--for read-only")[0];
+    assert_ne!(status["metadata"], read_only["metadata"]);
+    for resource in ["\"secrets\"", "\"serviceaccounts/token\""] {
+        assert!(status.to_string().contains(resource), "{resource}");
+        assert!(!read_only.to_string().contains(resource), "{resource}");
+    }
+}
+
 #[test]
 fn an_openbao_policy_is_printed_as_hcl_or_json() {
     let text = printed(&format!("rbac --for bluegreen --openbao-policy {OFFLINE}"));

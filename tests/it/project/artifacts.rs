@@ -132,12 +132,13 @@ fn rbac_example() -> Vec<u8> {
         subjects: subjects.to_vec(),
     };
     let mut text = Vec::new();
-    for (head, grants) in [
+    for (head, mut grants) in [
         (HEAD, least(Purpose::Rolling)),
         (BLUE_GREEN, least(Purpose::BlueGreen)),
         (OPERATOR, operator),
     ] {
         text.extend(head.bytes());
+        grants.name_after_subjects();
         manifests::yaml(&mut text, &grants).expect("written");
     }
     text
