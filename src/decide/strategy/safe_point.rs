@@ -74,6 +74,15 @@ pub fn safe_point(
     !(one_way && old_left && passed)
 }
 
+/// Whether a pause must wait, although the run could stop. A signal comes from the user who sees the
+/// sealed server, but a pause tells another user that the cluster can take other work.
+pub(crate) fn delays_pause(run: &RunRecord, observed: &Observation) -> bool {
+    observed.voters.known().is_some_and(|set| {
+        let is_sealed = |pod| gates::is_new(pod, set, run) && waits_for_keys(pod, observed);
+        set.pods.iter().any(is_sealed)
+    })
+}
+
 /// Whether a wait has lasted so long that a signal or `--timeout` should stop the run without
 /// waiting for a safe point.
 pub(crate) fn has_waited_too_long(world: &World<'_>) -> bool {
@@ -151,9 +160,10 @@ mod tests {
     }
 
     #[test]
-    fn stopping_is_safe_while_a_server_waits_for_manual_unseal() {
+    fn only_a_pause_waits_for_a_manual_unseal() {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
         world.finish(2);
+        assert!(!delays_pause(&world.run, &world.observed));
         world.voters_mut().pods[2].ready = false;
         let mut sealed = |keys| {
             if let Fact::Known(health) = &mut world.node(2).health {
@@ -166,6 +176,7 @@ mod tests {
             given: 1,
             needed: 3
         })));
+        assert!(delays_pause(&world.run, &world.observed));
     }
 
     #[test]

@@ -380,7 +380,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             // The run has already removed its record from the cluster, so let it finish.
             return None;
         }
-        if safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
+        let is_delayed = why == StopReason::Paused && safe_point::delays_pause(&self.run, observed);
+        if !is_delayed && safe_point::safe_point(&self.run, observed, &run_state.history, one_way) {
             return Some(End::Stopped { why, safe: true });
         }
         // A signal cancels a running `--verify` command. The next safe point would come only after

@@ -33,7 +33,7 @@ def rolling_with_operator(ctx: Context) -> Entry:
 
 
 def rolling_with_chart(ctx: Context, strategy: str = "OnDelete") -> Entry:
-    """With RollingUpdate, the user also holds the rollout, and interrupts and repeats the upgrade."""
+    """The user pauses and repeats the upgrade. With RollingUpdate, they hold the rollout, and interrupt it instead."""
     role, login, review, apply = blocks("rolling", "With the Helm chart")
     helm, upgrade, status = apply.splitlines()
     is_held = strategy == "RollingUpdate"
@@ -46,15 +46,20 @@ def rolling_with_chart(ctx: Context, strategy: str = "OnDelete") -> Entry:
         if is_held:
             reader.run(blocks("helm-chart", "Clusters with `RollingUpdate`")[0])
         reader.run(review)
-        with served(ctx, cluster, TO) as beside, KeyHolder(cluster, after=3):
+        with served(ctx, cluster, TO) as beside:
             reader.run(helm)
             check(pod_uids(cluster) == pods, "Helm replaced a pod")
+            first = reader.start(upgrade)
+            first.read_to("exec -it")
             if is_held:
-                first = reader.start(upgrade)
-                first.read_to("exec -it")
                 first.press(CTRL_C)
                 first.finish(_INTERRUPTED)
-            reader.run(f"{upgrade}\n{status}")
+            with KeyHolder(cluster, after=8) as holder:
+                if not is_held:
+                    reader.run(blocks("pause", "Pause")[0].splitlines()[0])
+                    check(holder.unsealed, "the pause has succeeded while a server is sealed")
+                    first.finish(_PAUSED)
+                reader.run(f"{upgrade}\n{status}")
         (snapshot,) = reader.folder.glob("*.snap")
         for file in (reader.folder / "baoctl.token", snapshot):
             check(stat.S_IMODE(file.stat().st_mode) == 0o600, f"other users can read {file.name}")
