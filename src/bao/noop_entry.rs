@@ -23,7 +23,7 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         loop {
             let method = session.entry_method.get();
             let answer;
-            (answer, session) = self.send(leader, request(&session)?).await?;
+            (answer, session) = self.send(leader, request(&session, method)?).await?;
             // A token that is not renewable gets 400, and one that lacks the permission gets 403. If
             // its auth method cannot renew it, the status is 500 (`docs/facts/openbao.md` O44).
             let error = match accepted(&answer) {
@@ -45,21 +45,29 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
     }
 
     /// Commits an entry by sending the request to a standby, which forwards it to the leader. Uses
-    /// the `EntryMethod` that last worked on the leader.
+    /// the `EntryMethod` that last worked on the leader, or a later one if the standby denies that.
     pub(super) async fn commit_through(
         &self,
         standby: &Pod,
         leader: &Pod,
     ) -> Result<(), PortError> {
         let session = self.tokens.session(&self.caller, leader).await?;
-        let call = request(&session)?.forwarded();
-        let token = Some(&session.token);
-        accepted(&self.caller.send(standby, call, token).await?)
+        let mut method = session.entry_method.get();
+        loop {
+            let call = request(&session, method)?.forwarded();
+            let token = Some(&session.token);
+            let result = accepted(&self.caller.send(standby, call, token).await?);
+            // A standby can deny a renewal itself, without forwarding it (`docs/facts/openbao.md` O44).
+            match (&result, method.next()) {
+                (Err(PortError::Forbidden(_)), Some(next)) => method = next,
+                _ => return result,
+            }
+        }
     }
 }
 
-fn request(session: &Session) -> Result<Call, PortError> {
-    match session.entry_method.get() {
+fn request(session: &Session, method: EntryMethod) -> Result<Call, PortError> {
+    match method {
         EntryMethod::Renewal => session.renewal(),
         EntryMethod::Wrap => Call::put("sys/wrapping/wrap")
             .wrapped_for("1s")

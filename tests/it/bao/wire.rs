@@ -338,6 +338,22 @@ async fn the_forwarding_check_passes_only_if_the_standby_forwards_a_write() {
     }
 }
 
+#[tokio::test]
+async fn a_renewal_that_the_standby_denies_is_followed_by_another_write() {
+    let script = Script::default();
+    script.then([
+        recorded("2.7.2", "jwt-lookup-self"),
+        errors(403, "failed to renew entry: permission denied"),
+        answer(200, "{}"),
+    ]);
+    assert_eq!(by_token(&script).forward(&pod(1), &pod(0)).await, Ok(()));
+    let wrap = &script.seen()[2];
+    assert!(
+        wrap.starts_with("openbao-1 PUT /v1/sys/wrapping/wrap") && !wrap.contains(HERE),
+        "{wrap}"
+    );
+}
+
 async fn step_down(replies: impl IntoIterator<Item = Reply>) -> Result<(), PortError> {
     let script = Script::default();
     script

@@ -146,6 +146,9 @@ def pipeline_with_chart(ctx: Context) -> Entry:
             reader.edit_values(image=image_of(version))
             with served(ctx, reader.cluster, version) as beside:
                 reader.run_job(re.sub(r"(baoctl \w+ .*)", rf"\1 {flag}", job))
+        # The standbys of 2.7 at first deny the renewals of a new auth method.
+        reader.cluster.admin("DELETE", "sys/auth/kubernetes")
+        reader.administer(set_up[-1])
         reader.edit_values(extra_config='log_level = "debug"')
         reader.run_job(job)
         check(len(list(reader.folder.glob("snapshots/*.early"))) == 1, "no snapshot preceded the irreversible change")
