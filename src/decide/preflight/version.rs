@@ -146,6 +146,9 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
     {
         let mut finding = Finding::fail(ID, format!("{to} is older than {from}"));
         if from.line() == to.line() && !preflight.intent.versions.is_irreversible(to, from) {
+            if preflight.waives(&finding.waiver()) {
+                return finding;
+            }
             let cluster = &preflight.intent.cluster;
             let downgrade = UpgradeLine::of(run, cluster)
                 .command()
