@@ -28,8 +28,8 @@
 variables:
   # Preflight and upgrade take the same flags. The irreversible upgrade to 2.7 needs more:
   #   --to 2.7.2 --accept-one-way=2.7 --snapshot /snapshots/
-  # Mount that directory from storage that outlives the runner: a run that is resumed
-  # within an hour does not take another snapshot.
+  # In the upgrade's job only, mount that directory from storage that outlives the runner:
+  # a run that is resumed within an hour does not take another snapshot.
   UPGRADE: --to 2.6.2
 
 default:

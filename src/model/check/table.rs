@@ -293,7 +293,7 @@ checks! {
         .only(Operator);
     BackupSpace "backup.space" Any(backup::space),
         check("there is enough disk space for the snapshot")
-        .without_resource().excused_by(&[OtherStorage]);
+        .needs(&[Writes]).without_resource().excused_by(&[OtherStorage]);
     TrialServer "trial.server" Any(trial::check),
         check("a throwaway server starts, leads and loads the mounts with the new template")
         .needs(&[Writes]);

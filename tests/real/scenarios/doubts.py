@@ -146,7 +146,7 @@ def beside_operator(ctx: Context, strategy: str) -> Entry:
     ca = ca_of(cluster.api, cluster.namespace, cluster.name)
     (ca_file := Path(ctx.workdir, "ca.pem")).write_text(ca)
     for flags, variables in ((("--ca-cert", str(ca_file)), {}), ((), {"BAO_CACERT_BYTES": ca})):
-        words = ("preflight", *on, "--to", TO, *flags)
+        words = ("preflight", *on, "--to", TO, "--snapshot", "/only-in-the-upgrade/", *flags)
         read = Baoctl(ctx, *words, output="json", kubeconfig=reader, environment=variables).finish().result
         expect(read, "warn", "the login, Raft", "kube.permissions")
         expect(read, "skipped", "may not log in", "auth.login")
