@@ -147,8 +147,13 @@ fn complete_command<T, C>(
         Consent::Given if !has_terminal => Some("--yes"),
         _ => lacks_yes.then_some("--yes"),
     };
+    let condition = if lacks_only_flags(findings) {
+        ""
+    } else {
+        ", once the other checks pass"
+    };
     Some(NextStep::run(
-        format!("The complete command, with {}", names.join(", ")),
+        format!("The complete command, with {}{condition}", names.join(", ")),
         command.args(consent),
     ))
 }
