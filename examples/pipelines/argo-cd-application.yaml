@@ -21,7 +21,7 @@ spec:
   syncPolicy:
     automated: {}
     # By default, Argo CD retries a failed automated sync five times. Each retry would delete
-    # the failed Job with its log, and resume a halted upgrade. The Job has its own retries
-    # for the failures that are safe to retry.
+    # the failed Job with its log. The Job has its own retries for the failures that are safe
+    # to retry.
     retry:
       limit: 0

@@ -56,7 +56,13 @@ pub(super) async fn report(
     let ended = ended.unwrap_or_else(|error| print_error(request, &error));
     let clock = SystemClock::start();
     let limit = request.target.request_timeout;
-    let mut failure = (ended.code != ExitCode::Ok).then(|| Failure::of(request, &ended));
+    // baoctl's chart does not serve operator clusters.
+    let may_be_in_chart = request.typed.is_portable()
+        && kube
+            .as_ref()
+            .is_none_or(|it| !it.platform().is_reconciled());
+    let mut failure =
+        (ended.code != ExitCode::Ok).then(|| Failure::of(request, &ended, may_be_in_chart));
     if let Some(kube) = kube
         && !request.dry_run
     {
@@ -126,12 +132,12 @@ fn print_error(request: &Request, error: &Error) -> Ended {
 }
 
 impl Failure {
-    fn of(request: &Request, ended: &Ended) -> Self {
+    fn of(request: &Request, ended: &Ended, may_be_in_chart: bool) -> Self {
         let document = ended.document.as_ref();
         let reason = document.map_or_else(|| ended.code.meaning().to_owned(), reason);
         let advice = document.map_or_else(Vec::new, advice);
         let mut notes = Vec::new();
-        if request.typed.is_portable() {
+        if may_be_in_chart {
             let texts = ended.missing_flags.iter().chain([&reason]);
             let texts = texts.chain(advice.iter().map(|it| &it.description));
             notes.extend(chart_values::for_flags(&texts.map(String::as_str)));
