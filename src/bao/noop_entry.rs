@@ -44,25 +44,30 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         }
     }
 
-    /// Commits an entry by sending the request to a standby, which forwards it to the leader. Uses
-    /// the `EntryMethod` that last worked on the leader, or a later one if the standby denies that.
+    /// Commits an entry by sending the request to a standby, which forwards it to the leader.
+    ///
+    /// A standby that serves reads can deny a renewal itself, and fails `Wrap` instead of forwarding it
+    /// (`docs/facts/openbao.md` O44), so that method comes last.
     pub(super) async fn commit_through(
         &self,
         standby: &Pod,
         leader: &Pod,
     ) -> Result<(), PortError> {
         let session = self.tokens.session(&self.caller, leader).await?;
-        let mut method = session.entry_method.get();
-        loop {
+        let send = async |method| {
             let call = request(&session, method)?.forwarded();
             let token = Some(&session.token);
-            let result = accepted(&self.caller.send(standby, call, token).await?);
-            // A standby can deny a renewal itself, without forwarding it (`docs/facts/openbao.md` O44).
-            match (&result, method.next()) {
-                (Err(PortError::Forbidden(_)), Some(next)) => method = next,
-                _ => return result,
+            accepted(&self.caller.send(standby, call, token).await?)
+        };
+        let can_renew = matches!(session.entry_method.get(), EntryMethod::Renewal);
+        let renewal = can_renew.then_some(EntryMethod::Renewal);
+        for method in renewal.into_iter().chain([EntryMethod::WrappedRead]) {
+            match send(method).await {
+                Err(PortError::Forbidden(_)) => {}
+                result => return result,
             }
         }
+        send(EntryMethod::Wrap).await
     }
 }
 

@@ -349,7 +349,9 @@ async fn a_renewal_that_the_standby_denies_is_followed_by_another_write() {
     assert_eq!(by_token(&script).forward(&pod(1), &pod(0)).await, Ok(()));
     let wrap = &script.seen()[2];
     assert!(
-        wrap.starts_with("openbao-1 PUT /v1/sys/wrapping/wrap") && !wrap.contains(HERE),
+        wrap.starts_with("openbao-1 GET /v1/sys/storage/raft/autopilot/state")
+            && wrap.contains("x-vault-wrap-ttl=1s")
+            && !wrap.contains(HERE),
         "{wrap}"
     );
 }
