@@ -6,9 +6,9 @@ fn main() {
     println!("cargo::rerun-if-env-changed=BAOCTL_COMMIT");
     let given = env::var("BAOCTL_COMMIT").ok().filter(|it| !it.is_empty());
     // In other profiles, every commit would cause a rebuild. Cargo reports a custom profile only
-    // through the output directory, PROFILE/build/CRATE/out.
+    // through the output directory, PROFILE/build/CRATE/HASH/out.
     let out = env::var_os("OUT_DIR").unwrap_or_default();
-    let profile = Path::new(&out).ancestors().nth(3);
+    let profile = Path::new(&out).ancestors().nth(4);
     let is_dist = profile.is_some_and(|it| it.ends_with("dist"));
     let commit = given.or_else(|| is_dist.then(|| packaged().or_else(checked_out)).flatten());
     let suffix = commit.as_ref().map(|it| format!(" ({it})"));
