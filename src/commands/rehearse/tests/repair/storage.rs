@@ -9,6 +9,7 @@ use super::{
     terminal::{Terminal, words},
     user::{self, NEEDED_RETURN},
 };
+use crate::sim::repair::Change;
 
 /// The verbs of the `kubectl` commands that made the cluster healthy without further help.
 #[track_caller]
@@ -148,10 +149,20 @@ fn a_node_that_returns_with_the_temporary_cluster_gets_a_repair_instead_of_a_req
 #[test]
 #[ignore = "long"]
 fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() {
-    let case = "new-release start:before:record#12:dead-node-1 cancel";
-    passes(case);
+    let cancelled = || {
+        let (mut terminal, result) = case::begin("new-release start:after:init#1:none");
+        assert_eq!(result, Ok(()));
+        // In this time, prod-1 starts and joins the temporary cluster.
+        terminal.wait(45);
+        terminal.world.lock().begin_change(Change::DeadNode(1));
+        terminal.wait(45);
+        let cancel = words("baoctl repair cancel prod -n vault");
+        assert_eq!(terminal.baoctl(&cancel), Ok(()));
+        terminal
+    };
+    assert_eq!(user::follow_advice(&mut cancelled(), false), Ok(()));
 
-    let (mut terminal, _) = case::begin(case);
+    let mut terminal = cancelled();
     let skip = words("baoctl repair cancel prod -n vault --accept-data-loss --skip-unreachable");
     assert_eq!(terminal.baoctl(&skip), Ok(()));
     assert!(terminal.world.lock().bring_back());
@@ -169,7 +180,7 @@ fn a_node_that_returns_with_the_temporary_cluster_is_not_taken_for_a_survivor() 
         assert_eq!(terminal.baoctl(&command), Ok(()));
         let refused = terminal.history.last().expect("a result");
         assert_eq!(refused.code, Some(REFUSED[0]), "{}", transcript(&terminal));
-        assert!(refused.error.contains(reason), "{}", refused.error);
+        assert!(refused.error.contains(reason), "{}", transcript(&terminal));
         command = user::commands(&refused.steps).remove(0);
     }
     assert_eq!(terminal.baoctl(&command), Ok(()));
