@@ -532,7 +532,7 @@ fn rehearse_with_latency(round_trip_ms: u32, faults: &str) -> String {
 #[ignore = "long"]
 fn no_pod_is_evicted_on_an_observation_from_before_a_suspension() {
     let mut rejections = 0;
-    for delay in (3200..=4600).step_by(200) {
+    for delay in (2400..=4000).step_by(200) {
         let after = |ms| format!("when: {{ event: podDone, pod: prod-2, after: {ms}ms }}");
         let faults = format!(
             "{{ {}, what: {{ suspend: {{ for: 8s }} }} }}, {{ {}, what: {{ freezeNode: {{ on: \
