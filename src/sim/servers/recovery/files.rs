@@ -157,6 +157,8 @@ impl Servers {
                 self.nodes[node].volume = database;
                 self.nodes[node].loaded.shares =
                     volume.applied_data().map_or((0, 0), |it| it.shares);
+                let started = "==> OpenBao server started!".to_owned();
+                self.nodes[node].lines.push(started);
             }
             Err(why) => {
                 self.nodes[node].lines.push(format!(
