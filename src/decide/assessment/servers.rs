@@ -493,7 +493,8 @@ impl<'a> Context<'a> {
         }
         let unexplained = |message| {
             // Another server has unsealed with the same seal, so a restart is likely to succeed.
-            let retry = leadership::is_claimed(self.observed).then(|| {
+            let can_unseal = self.observed.nodes.values().any(NodeView::is_unsealed);
+            let retry = can_unseal.then(|| {
                 let description = "With auto-unseal, restart the pod to try again";
                 NextStep::run(description, self.kubectl("delete pod").arg(name))
             });

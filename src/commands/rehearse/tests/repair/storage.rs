@@ -136,6 +136,18 @@ fn a_failed_first_probe_of_an_empty_server_does_not_outdate_the_plan() {
 }
 
 #[test]
+#[ignore = "long"]
+fn a_server_that_lost_its_leader_while_it_joined_is_restarted() {
+    let terminal = passes("old-directory-corrupt start:before:record#30:corrupt-2 continue");
+    let transcript = transcript(&terminal);
+    assert!(
+        transcript.contains("problem: prod-1 is sealed\n"),
+        "{transcript}"
+    );
+    assert_eq!(kubectl_verbs(&terminal), ["delete"]);
+}
+
+#[test]
 fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
     exits("no-provisioner start", REFUSED);
 }
