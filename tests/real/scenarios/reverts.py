@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import secrets
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -108,6 +109,8 @@ def tls_turned_on(ctx: Context) -> Entry:
         cluster.helm_upgrade(tls=False, listeners="")
         pipeline.upgrade().finish()
         check(pod_uids(cluster) == pods, "the server restarted")
+        # No pipeline starts its next job within the second in which the last one has marked the pod.
+        time.sleep(1)
     return entry(FROM, FROM, [_revert(pipeline, no_secret, "prod-0")], replicas=1)
 
 
