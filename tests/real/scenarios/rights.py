@@ -123,14 +123,16 @@ def warns_of(run, permission):
 
 
 def released_role(ctx):
-    """The Role of release 001a41e still upgrades a cluster."""
+    """The Role of release 001a41e allows no trial, so it upgrades to 2.7 with the flag that the refusal names."""
     cluster, _ = built(ctx, FROM, TO)
     ctx.stack.apply(*account(WHOLE, least(ctx, "tests/it/fixtures/released/001a41e/role.yaml")))
     with watched(ctx, cluster, TO) as beside:
         beside.audit = Audit(ctx.stack, user(WHOLE))
         kubeconfig = ctx.stack.service_account_kubeconfig(NAMESPACE, WHOLE)
-        run = upgrade(ctx, TO, *IRREVERSIBLE, kubeconfig=kubeconfig).finish()
-    expect(run.result, "warn", "the trial could not run")
+        stopped = upgrade(ctx, TO, *IRREVERSIBLE, kubeconfig=kubeconfig).finish(3).result
+        expect(stopped, "unknown", "the token cannot read the mounts")
+        check("pass --no-trial" in stopped["error"]["hint"], f"the refusal names no flag: {stopped['error']}")
+        run = upgrade(ctx, TO, *IRREVERSIBLE, "--no-trial", kubeconfig=kubeconfig).finish()
     check(warns_of(run, ("list", "persistentvolumeclaims")),
           f"no warning names the missing permission: {run.result['findings']}")
     return entry(FROM, TO, [run], beside)
