@@ -8,7 +8,7 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        config::server_config::Server,
+        config::{server_config::Server, store::StoreKind},
         evidence::Evidence,
         fact::Fact,
         kubernetes::chart_hold::ALL_PODS,
@@ -99,10 +99,16 @@ pub(super) fn irreversible(observed: &Observation) -> Option<Problem> {
             "the pod template has {next}, so any pod that restarts can upgrade the cluster from \
              {running} irreversibly, without a snapshot"
         );
-        let step = NextStep::run(
-            "Either revert the change, or accept it and run the upgrade now",
-            Command::guided_upgrade(&cluster.reference),
-        );
+        let storage = storage_type::other_than_raft(observed);
+        // baoctl can neither upgrade nor migrate a server on an external database.
+        let step = if storage.is_some_and(|it| StoreKind::named(it).is_none()) {
+            NextStep::note("Either revert the change, or back up the storage and upgrade now")
+        } else {
+            NextStep::run(
+                "Either revert the change, or accept it and run the upgrade now",
+                Command::guided_upgrade(&cluster.reference),
+            )
+        };
         Problem::new(ProblemId::PendingIrreversible, message).steps([step])
     })
 }

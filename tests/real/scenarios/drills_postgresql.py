@@ -57,7 +57,9 @@ def leader_last(ctx: Context) -> Entry:
         case.token = cluster.token()
         cluster.helm_upgrade(image_of(NEWER))
         preflight = case.start("preflight", *case.on, *case.flags).finish(REFUSED).result
-        status = case.start("status", "--check", *case.on, *case.flags).finish().result
+        status = case.start("status", "--check", *case.on, *case.flags).finish(5).result
+        found = [it["id"] for it in status["assessment"]["problems"]]
+        check(found == ["pending-irreversible"], f"status reports {found}")
         failed = {it["id"]: it["message"] for it in preflight["findings"] if it["verdict"] in ("fail", "unknown")}
         check(list(failed) == ["workload.storage"], f"these checks fail: {failed}")
         for result in (status, preflight):
