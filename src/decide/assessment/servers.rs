@@ -494,7 +494,11 @@ impl<'a> Context<'a> {
         let unexplained = |message| {
             // Another server has unsealed with the same seal, so a restart is likely to succeed.
             let can_unseal = self.observed.nodes.values().any(NodeView::is_unsealed);
-            let retry = can_unseal.then(|| {
+            // Without a leader, a pod with a pending version could be elected, which may be irreversible.
+            let is_current = (self.observed.pod(name).zip(self.observed.set_of(name)))
+                .is_some_and(|(pod, set)| pod.revision == set.update_revision);
+            let should_retry = leadership::is_claimed(self.observed) || can_unseal && is_current;
+            let retry = should_retry.then(|| {
                 let description = "With auto-unseal, restart the pod to try again";
                 NextStep::run(description, self.kubectl("delete pod").arg(name))
             });

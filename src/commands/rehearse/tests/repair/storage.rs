@@ -148,6 +148,20 @@ fn a_server_that_lost_its_leader_while_it_joined_is_restarted() {
 }
 
 #[test]
+#[ignore = "long"]
+fn a_sealed_server_is_not_restarted_into_a_pending_version_without_a_leader() {
+    let (terminal, _) = case::begin("old-directory-corrupt start:before:record#30:corrupt-2");
+    let suggests_restart = || {
+        let commands = user::commands(&terminal.status());
+        commands.contains(&words("kubectl -n vault delete pod prod-1"))
+    };
+    assert!(suggests_restart(), "{}", transcript(&terminal));
+    terminal.world.lock().begin_change(Change::Image);
+    terminal.wait(5);
+    assert!(!suggests_restart(), "{}", transcript(&terminal));
+}
+
+#[test]
 fn a_member_keeps_its_claim_if_nothing_would_bind_a_new_one() {
     exits("no-provisioner start", REFUSED);
 }
