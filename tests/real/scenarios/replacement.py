@@ -92,9 +92,10 @@ def one_server(ctx: Context) -> Entry:
         cluster.helm_upgrade(readiness_path=PROBE_PATH, liveness_probe=True, liveness_path="/v1/sys/healthz")
         user.refused(REPLACEMENT, "liveness", DOWNTIME)
 
-        # The volume can move, and an autoscaler could add a matching node.
+        # The volume can move, and an autoscaler could add a matching node, so the user may accept the risk.
         cluster.helm_upgrade(liveness_path=PROBE_PATH, node_selector={"pool": "absent"})
-        expect(user.run("preflight", DOWNTIME), "warn", "node", REPLACEMENT)
+        user.refused(REPLACEMENT, "unless a node is added", DOWNTIME)
+        user.run("preflight", DOWNTIME, "--ignore-check", REPLACEMENT)
         cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": "absent"})
         user.refused(REPLACEMENT, "by name", DOWNTIME)
         cluster.helm_upgrade(node_selector=None)
