@@ -7,18 +7,20 @@ from fixture.cluster import OpenBaoCluster
 from stack.scenarios_run import Context
 
 from . import rights
-from .base import NAMESPACE, Audit, Scenario, Stage, built, entry, image_of, upgrade, watched
+from .base import NAMESPACE, Audit, Baoctl, Scenario, Stage, built, check, entry, image_of, upgrade, watched
 from .chart import access, served
 from .chart_case import Entry, check_secret, installed
 from .trial_case import (
     IRREVERSIBLE,
     NEW,
     OLD,
+    REFUSED,
     audit_file,
 )
 
 _FIXTURES = Path(__file__).resolve().parents[1] / "fixture/data/released"
 _ACCOUNT = "pipeline"
+_BEFORE_TRIALS = "0.3.0"
 
 
 def released_role(ctx: Context, release: str, platform: str) -> Path:
@@ -35,6 +37,17 @@ def _released_token(cluster: OpenBaoCluster, release: str) -> dict[str, str]:
     return {"BAO_TOKEN": cluster.admin("POST", "auth/token/create", request).body["auth"]["client_token"]}
 
 
+def _upgraded(ctx: Context, release: str, kubeconfig: Path, environment: dict[str, str], *flags: object) -> Baoctl:
+    """Upgrade. If the Role allows no trial, pass the flag that the refusal names."""
+    start = partial(upgrade, ctx, NEW, *IRREVERSIBLE, *flags, kubeconfig=kubeconfig, environment=environment)
+    if release == _BEFORE_TRIALS:
+        error = start().finish(REFUSED).result["error"]
+        check("pass --no-trial" in error["hint"], f"the refusal names no flag: {error}")
+        start = partial(start, "--no-trial")
+    run: Baoctl = start().finish()
+    return run
+
+
 def chart(ctx: Context, release: str) -> Entry:
     """An unchanged audit device does not count as new, although the leader's log does not show it."""
     config = 'log_level = "warn"\n' + audit_file("log", "/openbao/data/audit.log")
@@ -43,8 +56,7 @@ def chart(ctx: Context, release: str) -> Entry:
     cluster.helm_upgrade(image_of(NEW), chart_version="0.29.99")
     with served(ctx, cluster, NEW) as beside:
         beside.audit = Audit(ctx.stack, rights.user(_ACCOUNT))
-        run = upgrade(ctx, NEW, *IRREVERSIBLE, *access(ctx, cluster), kubeconfig=kubeconfig, environment=environment)
-        run.finish()
+        run = _upgraded(ctx, release, kubeconfig, environment, *access(ctx, cluster))
     check_secret(cluster)
     return entry(OLD, NEW, [run], beside)
 
@@ -55,7 +67,7 @@ def operator(ctx: Context, release: str) -> Entry:
     kubeconfig, environment = released_role(ctx, release, "operator"), _released_token(cluster, release)
     with watched(ctx, cluster, NEW) as beside:
         beside.audit = Audit(ctx.stack, rights.user(_ACCOUNT))
-        run = upgrade(ctx, NEW, *IRREVERSIBLE, kubeconfig=kubeconfig, environment=environment).finish()
+        run = _upgraded(ctx, release, kubeconfig, environment)
     return entry(OLD, NEW, [run], beside)
 
 
