@@ -284,12 +284,14 @@ def _listener(requires_proxy: bool) -> str:
 
 
 def corrected_config(ctx: Context) -> Entry:
-    """A new listener rejects the readiness probe. The correction changes only the ConfigMap."""
+    """The user insists on a listener that rejects the readiness probe. The correction changes only the ConfigMap."""
     user, cluster = _maintainer(ctx, policy="Parallel")
     before = pod_uids(cluster)
     cluster.helm_upgrade(listeners=_listener(requires_proxy=True))
     with writing(cluster) as writes:
-        user.baoctl([*_UPGRADE, "--restart", "--no-trial", "--start-timeout", "30s"], HALTED)
+        restart = [*_UPGRADE, "--restart", "--no-trial", "--start-timeout", "30s"]
+        check_mentions(user.baoctl(restart, REFUSED).result["error"], "X-Forwarded-For")
+        user.baoctl([*restart, "--ignore-check", "config.changes"], HALTED)
         (stuck,) = (it for it in cluster.nodes() if it.uid != before[it.name])
         (container,) = cluster.object("pods", stuck.name)["status"]["containerStatuses"]
         check("running" in container["state"] and not stuck.ready, f"the new container is {container}")
