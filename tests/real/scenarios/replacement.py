@@ -95,7 +95,8 @@ def one_server(ctx: Context) -> Entry:
         # The volume can move, and an autoscaler could add a matching node, so the user may accept the risk.
         cluster.helm_upgrade(liveness_path=PROBE_PATH, node_selector={"pool": "absent"})
         user.refused(REPLACEMENT, "unless a node is added", DOWNTIME)
-        user.run("preflight", DOWNTIME, "--ignore-check", REPLACEMENT)
+        # The trial's pod then shows that no such node arrives.
+        user.refused("trial.server", "no node matches", DOWNTIME, "--ignore-check", REPLACEMENT)
         cluster.helm_upgrade(node_selector={"kubernetes.io/hostname": "absent"})
         user.refused(REPLACEMENT, "by name", DOWNTIME)
         cluster.helm_upgrade(node_selector=None)
