@@ -19,6 +19,8 @@ LIMITS = {
     # A pod goes within 0.6 s to 1.5 s. A leader that dials an address that is gone ends 10 s after
     # that went: what is left of it once the pod that came up is done, is chance.
     "podTerminating": 4.0,
+    # A new server joins within 1.2 s of its start, and half of them within 0.15 s.
+    "nodeEmpty": 2.5,
     # Between a server's first answer and the end of its unsealing: 0.3 s.
     "nodeSealed": 1.0,
     # A status controller that runs answers a pause within 0.3 s; one that is away costs 10 s.
