@@ -116,8 +116,11 @@ def one_server(ctx: Context) -> Entry:
         user.refused(REPLACEMENT, "restricted", DOWNTIME)
         enforce_pod_security(ctx, "baseline")
     with quota(ctx, {"requests.cpu": "100m", "pods": "1"}):
-        expect(user.run("preflight", DOWNTIME), "pass", "", REPLACEMENT)
-        user.upgrade(DOWNTIME)
+        # The quota has room for the replacement, but not for the trial's pod.
+        stopped = user.refused("trial.server", "exceeded quota", DOWNTIME)
+        check("pass --no-trial" in stopped["error"]["hint"], f"the refusal names no flag: {stopped['error']}")
+        expect(user.run("preflight", DOWNTIME, "--no-trial"), "pass", "", REPLACEMENT)
+        user.upgrade(DOWNTIME, "--no-trial")
     renewed(before, cluster)
     check_secret(cluster)
     return entry(OLD, OLD, replicas=1, exit_code=0)
