@@ -23,6 +23,7 @@ from .trial_case import (
     IRREVERSIBLE,
     NEW,
     OLD,
+    REFUSED,
     REPLACEMENT,
     Tried,
     enforce_pod_security,
@@ -117,7 +118,8 @@ def one_server(ctx: Context) -> Entry:
         enforce_pod_security(ctx, "baseline")
     with quota(ctx, {"requests.cpu": "100m", "pods": "1"}):
         # The quota has room for the replacement, but not for the trial's pod.
-        stopped = user.refused("trial.server", "exceeded quota", DOWNTIME)
+        stopped = user.upgrade(DOWNTIME, expect=REFUSED)
+        expect(stopped, "unknown", "exceeded quota")
         check("pass --no-trial" in stopped["error"]["hint"], f"the refusal names no flag: {stopped['error']}")
         expect(user.run("preflight", DOWNTIME, "--no-trial"), "pass", "", REPLACEMENT)
         user.upgrade(DOWNTIME, "--no-trial")
