@@ -110,6 +110,10 @@ impl World {
                     json!({ "spec": { "template": template } }),
                 );
             }
+            // The template is a chart cluster's target, so this would only request another upgrade.
+            Fault::SetVersion { .. } if self.resource().is_none() && self.recorded().is_none() => {
+                self.missed("no run was recorded");
+            }
             Fault::SetVersion { to } => self.ask_for(to, OTHER_USER, now),
             Fault::CannotLead {} => {
                 let image = self.target_image.clone();

@@ -286,6 +286,15 @@ fn the_halt_for_a_repeatedly_replaced_pod_reports_its_current_state() {
     assert!(message.contains("it is Ready, with revision"), "{message}");
 }
 
+/// With this seed, another user sets the version before baoctl has read the template.
+#[test]
+#[ignore = "long"]
+fn a_chart_rehearsal_keeps_its_target_until_the_run_is_recorded() {
+    let result = report("--chart --to 2.7.2 --any-cluster --faults all --seed 1130 --speed max");
+    assert_eq!(result["to"], "2.7.2");
+    assert_eq!(result["rehearsal"]["violations"], serde_json::json!([]));
+}
+
 #[test]
 #[ignore = "long"]
 fn a_soak_extends_a_blue_green_upgrade_by_its_duration() {
