@@ -218,7 +218,9 @@ impl Oracle {
         }
         let unready = before.pods.iter().filter(|pod| {
             let since = self.away.get(&pod.name);
-            since.is_some_and(|since| now.since(*since) > FRESH)
+            // A rollback is the remedy for a broken pod, so it cannot wait for that pod.
+            let is_rolled_back = self.back && pod.ordinal == to;
+            !is_rolled_back && since.is_some_and(|since| now.since(*since) > FRESH)
         });
         let unready: Vec<&str> = unready.map(|pod| pod.name.as_str()).collect();
         if !unready.is_empty() {

@@ -195,7 +195,8 @@ const RULES: &[Rule] = &[
     Rule {
         id: "R4",
         of: Of::Rolling,
-        says: "the partition is lowered only when every pod is Ready",
+        says: "the partition is lowered only when every pod is Ready, except the one that a \
+               rollback replaces",
         unjudged: None,
     },
     Rule {

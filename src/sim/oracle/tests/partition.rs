@@ -30,7 +30,10 @@ pub(super) fn pods(versions: [&str; 3]) -> View {
 /// Returns the invariants that a partition change violates in a cluster that has been stable for a
 /// minute.
 fn wrong(from: u32, to: u32, view: &View) -> Vec<&'static str> {
-    let mut oracle = Oracle::of("2.7.2", "2.7.2");
+    wrong_for(Oracle::of("2.7.2", "2.7.2"), from, to, view)
+}
+
+fn wrong_for(mut oracle: Oracle, from: u32, to: u32, view: &View) -> Vec<&'static str> {
     oracle.target = String::new();
     oracle.judge(view, SimTime::START);
     let now = SimTime::START + Duration::from_secs(60);
@@ -57,6 +60,21 @@ fn lowering_the_partition_to_replace_a_pod_requires_all_pods_to_be_ready() {
     // Readiness is not required if the lower partition replaces no pod.
     view.pods[1].version = "2.7.2".to_owned();
     assert!(wrong(2, 1, &view).is_empty());
+}
+
+#[test]
+fn only_a_rollback_may_lower_the_partition_to_a_pod_that_is_not_ready() {
+    let rollback = |view: &View| {
+        let mut oracle = Oracle::of("2.7.2", "2.7.2");
+        oracle.turn_back("2.6.1");
+        wrong_for(oracle, 3, 2, view)
+    };
+    let mut view = pods(["2.6.2", "2.6.2", "2.6.2"]);
+    view.pods[2].ready = false;
+    assert_eq!(wrong(3, 2, &view), ["R4"]);
+    assert!(rollback(&view).is_empty());
+    view.pods[0].ready = false;
+    assert_eq!(rollback(&view), ["R4"]);
 }
 
 #[test]
