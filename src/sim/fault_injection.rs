@@ -110,11 +110,7 @@ impl World {
                     json!({ "spec": { "template": template } }),
                 );
             }
-            // The template is a chart cluster's target, so this would only request another upgrade.
-            Fault::SetVersion { .. } if self.resource().is_none() && self.recorded().is_none() => {
-                self.missed("no run was recorded");
-            }
-            Fault::SetVersion { to } => self.ask_for(to, OTHER_USER, now),
+            Fault::SetVersion { to } => self.strike_version(to, now),
             Fault::CannotLead {} => {
                 let image = self.target_image.clone();
                 self.servers.fail_setups(&image, now);
@@ -146,6 +142,14 @@ impl World {
                 }),
             },
         }
+    }
+
+    fn strike_version(&mut self, version: &str, now: SimTime) {
+        // The template is a chart cluster's target, so this would only request another upgrade.
+        if self.resource().is_none() && self.recorded().is_none() {
+            return self.missed("no run was recorded");
+        }
+        self.ask_for(version, OTHER_USER, now);
     }
 
     /// Injects a fault that affects the target image.
