@@ -85,7 +85,8 @@ class Run:
     def _scenarios(self, checks: list[Check], options: tuple[str, ...]) -> None:
         stages = " ".join(dict.fromkeys(it.stage for it in checks))
         waiting = {it.scenario: it for it in checks}
-        if any(it.stage == "operator" for it in checks) and (operator := os.environ.get("BAOCTL_OPERATOR")):
+        # The harness starts the operator only for the scenarios that need it, and refuses it for conformance.
+        if "--conformance" not in options and (operator := os.environ.get("BAOCTL_OPERATOR")):
             options += ("--operator", operator)
         with tempfile.TemporaryDirectory() as folder:
             title = f"{len(checks)} scenarios of {stages}"

@@ -40,6 +40,7 @@ def play(name):
 
 if sys.argv[1] != "scenarios":
     sys.exit({"passed": 0, "failed": 1, "skipped": 77}[play(sys.argv[1])])
+Path("target/arguments").write_text(" ".join(sys.argv))
 entries = Path(sys.argv[4], "entries")
 entries.mkdir()
 for name in (it for it in sys.argv[5:] if it[0].isalpha()):
@@ -99,6 +100,7 @@ class FullTest(unittest.TestCase):
     def start(self, *words, behavior=None, chart="chart"):
         (self.root / "target/ran").write_text("")
         environment = {"PATH": os.environ["PATH"], "BAOCTL_CHART": chart, "BEHAVIOR": json.dumps(behavior or {})}
+        environment["BAOCTL_OPERATOR"] = "/operator"
         return subprocess.Popen(
             [".ci/full", *words],
             cwd=self.root,
@@ -124,6 +126,11 @@ class FullTest(unittest.TestCase):
         self.assertIn("3 passed, 2 failed, 2 skipped, 0 not run", printed)
         self.full(0, "long", "bugs", "docs", "umbrella", "fleet")
         self.assertCountEqual(self.ran(), behavior)
+
+    def test_the_harness_gets_the_operator_unless_it_compares_with_the_simulator(self):
+        for name, has_operator in {"distance-resume": True, "operator": True, "conformance": False}.items():
+            self.full(0, name)
+            self.assertEqual("--operator /operator" in (self.root / "target/arguments").read_text(), has_operator, name)
 
     def test_only_a_pass_of_every_check_passes_the_release_set(self):
         self.assertIn("has not passed", self.full(1, "release-set", "--status"))
