@@ -166,10 +166,11 @@ def snapshots(ctx: Context) -> Entry:
 def fleet(ctx: Context, size: int) -> Entry:
     """A fleet of chart clusters with one server each is listed, checked and found up to date."""
     first = installed(ctx, replicas=1)
+    # The chart names its ClusterRoleBinding after the cluster, so no two can have the same name.
+    names = [f"{ctx.name}-{it}" for it in range(1, size)]
     with ThreadPoolExecutor(4) as pool:
         others = pool.map(
-            lambda it: build_chart(ctx.stack, namespace=f"fleet-{it}", version=FROM, replicas=1, tls=False),
-            range(1, size),
+            lambda it: build_chart(ctx.stack, name=it, namespace=it, version=FROM, replicas=1, tls=False), names
         )
         clusters = [first, *others]
     members = []
@@ -189,8 +190,8 @@ def fleet(ctx: Context, size: int) -> Entry:
 
         def look(kubeconfig: Path) -> None:
             listing(kubeconfig)
-            status = ("prod-0", "--", "bao", "status")
-            _finish([bench.kubectl(kubeconfig, "exec", "-n", it.namespace, *status) for it in clusters])
+            pods = [("-n", it.namespace, f"{it.name}-0") for it in clusters]
+            _finish([bench.kubectl(kubeconfig, "exec", *it, "--", "bao", "status") for it in pods])
 
         by_hand = bench.by_hand(look)
         rows = [
