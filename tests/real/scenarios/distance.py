@@ -165,13 +165,13 @@ def snapshots(ctx: Context) -> Entry:
 
 def fleet(ctx: Context, size: int) -> Entry:
     """A fleet of chart clusters with one server each is listed, checked and found up to date."""
-    first = installed(ctx, replicas=1)
+    # On two CPUs, the default readiness probes of 30 servers time out.
+    values: dict[str, Any] = {"replicas": 1, "tls": False, "http_readiness": True}
+    first = installed(ctx, **values)
     # The chart names its ClusterRoleBinding after the cluster, so no two can have the same name.
     names = [f"{ctx.name}-{it}" for it in range(1, size)]
     with ThreadPoolExecutor(4) as pool:
-        others = pool.map(
-            lambda it: build_chart(ctx.stack, name=it, namespace=it, version=FROM, replicas=1, tls=False), names
-        )
+        others = pool.map(lambda it: build_chart(ctx.stack, name=it, namespace=it, version=FROM, **values), names)
         clusters = [first, *others]
     members = []
     for cluster in clusters:
