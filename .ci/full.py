@@ -85,9 +85,10 @@ class Run:
     def _scenarios(self, checks: list[Check], options: tuple[str, ...]) -> None:
         stages = " ".join(dict.fromkeys(it.stage for it in checks))
         waiting = {it.scenario: it for it in checks}
-        # The harness starts the operator only for the scenarios that need it, and refuses it for conformance.
-        if "--conformance" not in options and (operator := os.environ.get("BAOCTL_OPERATOR")):
-            options += ("--operator", operator)
+        # The harness starts an operator only for the scenarios that need it, and refuses it for conformance.
+        if "--conformance" not in options:
+            for directory in filter(None, os.environ.get("BAOCTL_OPERATOR", "").split(os.pathsep)):
+                options += ("--operator", directory)
         with tempfile.TemporaryDirectory() as folder:
             title = f"{len(checks)} scenarios of {stages}"
             harness = self._start(title, "scenarios", stages, "--results", folder, *options, *waiting)

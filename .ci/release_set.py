@@ -10,8 +10,8 @@ REQUIRED = {
     "whole groups and stages": "simulated config distribution ci conformance",
     "rolling and blue/green upgrades with the real operator, each with a kill and a pause": """
         operator-status-rolling operator-status-bluegreen operator-declared
-        operator-bluegreen-promoted operator-bluegreen-stuck operator-reverted operator-sync-halt operator-repair
-        operator-doubts-*
+        operator-bluegreen-promoted operator-bluegreen-stuck operator-sync-halt operator-doubts-*
+        drill-locked-member drill-locked-quorum drill-locked-too-old
     """,
     "the stand-ins for the operator": """
         killed-partition point-of-no-return bluegreen/bg-killed bg-rollback kubebao-rolling kubebao-0.6-rolling

@@ -100,7 +100,7 @@ class FullTest(unittest.TestCase):
     def start(self, *words, behavior=None, chart="chart"):
         (self.root / "target/ran").write_text("")
         environment = {"PATH": os.environ["PATH"], "BAOCTL_CHART": chart, "BEHAVIOR": json.dumps(behavior or {})}
-        environment["BAOCTL_OPERATOR"] = "/operator"
+        environment["BAOCTL_OPERATOR"] = "/release:/legacy"
         return subprocess.Popen(
             [".ci/full", *words],
             cwd=self.root,
@@ -130,7 +130,8 @@ class FullTest(unittest.TestCase):
     def test_the_harness_gets_the_operator_unless_it_compares_with_the_simulator(self):
         for name, has_operator in {"distance-resume": True, "operator": True, "conformance": False}.items():
             self.full(0, name)
-            self.assertEqual("--operator /operator" in (self.root / "target/arguments").read_text(), has_operator, name)
+            arguments = (self.root / "target/arguments").read_text()
+            self.assertEqual("--operator /release --operator /legacy" in arguments, has_operator, name)
 
     def test_only_a_pass_of_every_check_passes_the_release_set(self):
         self.assertIn("has not passed", self.full(1, "release-set", "--status"))

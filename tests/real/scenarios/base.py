@@ -5,11 +5,13 @@ import json
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from fixture import bare_step_down_gap, build
+from fixture import bare_step_down_gap, build, operated
 from fixture.shape import IMAGES
+from fixture.still_managed import check_still_managed
 from stack import helm
 from stack.errors import NotAvailable
-from stack.operator import directory as require_operator
+from stack.operator import Operator, require as require_operator
+from stack.scenarios_run import Context
 
 from . import process
 from .audit import Audit
@@ -32,9 +34,9 @@ class Scenario:
     """One scenario. `body(ctx)` returns its entry for the report, or raises.
 
     `stage`: the CI stage that runs it. `alone`: it measures times for --bench, nothing runs
-    beside it. `needs_chart`: it cannot run on the imitation of the Helm chart. `needs_operator`: it
-    runs beside the real operator instead of the stand-in. `nodes`: it requires exactly this many
-    worker nodes, at least two.
+    beside it. `needs_chart`: it cannot run on the imitation of the Helm chart. `operator`: it runs
+    beside this real operator, and passes only if that still manages its clusters at the end. `nodes`: it
+    requires exactly this many worker nodes, at least two.
     """
 
     name: str
@@ -43,7 +45,7 @@ class Scenario:
     body: Callable
     alone: bool = False
     needs_chart: bool = False
-    needs_operator: bool = False
+    operator: Operator | None = None
     needs_plugins: bool = False
     nodes: int = 0
 
@@ -51,8 +53,8 @@ class Scenario:
         """Raise NotAvailable if the scenario needs the real chart or operator, and this run lacks it."""
         if self.needs_chart and not helm.chart():
             raise NotAvailable("the real Helm chart is required; pass --chart DIR")
-        if self.needs_operator:
-            require_operator()
+        if self.operator:
+            require_operator(self.operator)
 
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""
@@ -62,9 +64,11 @@ class Scenario:
         try:
             found = self.body(ctx)
             check(not found.get("lost"), f"{found.get('lost')} acknowledged writes are lost")
+            if self.operator:
+                _check_operator(ctx)
             return {"stage": str(self.stage), **found}
         except Exception:
-            for cluster in _clusters.made:
+            for cluster in {*_clusters.made, *operated.existing}:
                 _describe(ctx, cluster)
             _clusters.kept = None
             raise
@@ -92,7 +96,7 @@ class _Clusters:
 
     def remove(self, ctx):
         """Remove what was made, but for the one that is kept."""
-        for cluster in self.made:
+        for cluster in dict.fromkeys([*self.made, *operated.existing]):
             if self.kept and self.kept[1] is cluster:
                 continue
             try:
@@ -110,6 +114,13 @@ def check(holds, what):
     """Raise AssertionError unless it holds."""
     if not holds:
         raise AssertionError(what)
+
+
+def _check_operator(ctx: Context) -> None:
+    check(operated.existing, "the scenario has left no cluster for the operator to manage")
+    for cluster in operated.existing:
+        ctx.say(f"  checking that the operator still manages {cluster.namespace}/{cluster.name}")
+        check_still_managed(cluster)
 
 
 def image_of(version):
@@ -194,6 +205,8 @@ def _describe(ctx, cluster):
         with contextlib.suppress(Exception):
             found = cluster.api.get(where)
             (folder / f"{plural}.json").write_text(json.dumps(found, indent=1))
+    with contextlib.suppress(Exception):
+        (folder / "operator.log").write_text(cluster.operator.log())
     with contextlib.suppress(Exception):
         seen = {"leader": cluster.leader(), "versions": cluster.versions()}
         (folder / "servers.json").write_text(json.dumps(seen, indent=1))

@@ -12,7 +12,7 @@ from .chart import served
 from .chart_case import FROM, TO, Entry
 from .events import done, on
 from .everyday import Pipeline, check_applied, new_pipeline
-from .operated import MISSING
+from .operator_case import MISSING
 from .outage_case import BAD_AUDIT_DEVICE
 from .rest import pod_uids
 from .trial_case import DOWNTIME, NEW, POD, REFUSED, audit_file, quota

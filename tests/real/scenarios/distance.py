@@ -19,6 +19,7 @@ from fixture.cluster import OpenBaoCluster
 from fixture.operated import build_operated
 from fixture.slow_link import slow_link
 from stack import images
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .audit import Audit
@@ -242,7 +243,7 @@ SCENARIOS = [
         f"{summary}, near and {ROUND_TRIP_MS} ms away",
         body,
         alone=True,
-        needs_operator=body is resumed,
+        operator=Operator.RELEASE if body is resumed else None,
     )
     for name, summary, body in (
         ("three", "three servers", partial(reads, replicas=3)),

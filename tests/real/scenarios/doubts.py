@@ -6,15 +6,15 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
-from fixture.cluster import OpenBaoCluster, ca_of
+from fixture.cluster import ca_of
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, Stage, check, entry, image_of
 from .dialogue import Dialogue
 from .everyday import Pipeline, check_applied, new_pipeline
-from .operated import FROM, MISSING, TO, Entry
-from .operator_paths import operated_cluster
+from .operator_case import FROM, MISSING, TO, Entry, User, operated_cluster
 from .outage_case import BAD_AUDIT_DEVICE
 from .rest import pod_uids
 from .terminal import shell
@@ -94,7 +94,7 @@ def _revert_behind_a_pause(ctx: Context, pipeline: Pipeline) -> None:
     """With `RollingUpdate`, a pipeline pauses before its preflight, also to revert an outage."""
     cluster = pipeline.cluster
     cluster.helm_upgrade(update_strategy="RollingUpdate")
-    pipeline.writer["kubeconfig"] = _account(ctx, cluster, "deploy", "--rolling-update")
+    pipeline.writer["kubeconfig"] = User(ctx, cluster, "--rolling-update").kubeconfig
     good = cluster.values
     # Only a new template needs the pause.
     pipeline.gate(replace(good, extra_config=good.extra_config + 'log_level = "debug"\n'))
@@ -108,26 +108,14 @@ def _revert_behind_a_pause(ctx: Context, pipeline: Pipeline) -> None:
     check_applied(cluster)
 
 
-def _account(ctx: Context, cluster: OpenBaoCluster, name: str, *flags: str) -> Path:
-    """Return the kubeconfig of an account with the printed Role."""
-    subject = ("--subject", f"serviceaccount:{cluster.namespace}:{name}")
-    role = Baoctl(ctx, "rbac", cluster.name, "-n", cluster.namespace, *subject, *flags, output="json").finish().result
-    metadata = {"name": name, "namespace": cluster.namespace}
-    ctx.stack.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}, *role["items"])
-    return Path(ctx.stack.service_account_kubeconfig(cluster.namespace, name))
-
-
 def beside_operator(ctx: Context, strategy: str) -> Entry:
     """Git declares only `spec.version`. A mistyped one stops no voter, and `resume` gives none to the operator."""
     is_blue_green = strategy == "bluegreen"
-    # The fixture finds blue's pods by a hash of the image, so that field is removed only afterwards.
-    cluster = operated_cluster(ctx, blue_green=is_blue_green, has_image=is_blue_green)
+    cluster = operated_cluster(ctx, blue_green=is_blue_green)
     ctx.stack.ensure_image(image_of(NEW))
     on = (cluster.name, "-n", cluster.namespace)
-    cluster.patch("openbaoclusters", cluster.name, {"spec": {"image": None}}, "kubectl-patch")
-    cluster.wait()
-    writer = _account(ctx, cluster, "deploy", "--for", strategy, "--as-operator")
-    reader = _account(ctx, cluster, "check", "--for", "read-only")
+    writer = User(ctx, cluster, "--for", strategy, "--as-operator").kubeconfig
+    reader = User(ctx, cluster, "--for", "read-only").kubeconfig
     pods = pod_uids(cluster)
 
     def baoctl(command: str, *flags: str, code: int = 0) -> Baoctl:
@@ -220,7 +208,7 @@ SCENARIOS = [
         Stage.OPERATOR,
         "resume keeps an untried audit device from the only server",
         audit_in_a_pause,
-        needs_operator=True,
+        operator=Operator.RELEASE,
     ),
     Scenario("doubts-one-server", Stage.CHART, "mistakes stop a pipeline with --yes, and its preflight", one_server),
     *(
@@ -229,7 +217,7 @@ SCENARIOS = [
             Stage.OPERATOR,
             "a missing image is refused, and resume starts no upgrade",
             partial(beside_operator, strategy=strategy),
-            needs_operator=True,
+            operator=Operator.RELEASE,
         )
         for strategy in ("rolling", "bluegreen")
     ),

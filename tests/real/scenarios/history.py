@@ -4,16 +4,16 @@ import json
 import shlex
 from typing import Any
 
-from fixture.operated import build_operated
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, built, check, entry, image_of
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart_case import FROM, TO, Entry
 from .drill_case import TEXT, Incident, diagnosed, healthy
 from .events import on
 from .everyday import check_applied, new_pipeline
-from .operator_paths import operated_cluster
+from .operator_case import operated_cluster
 from .repair_case import Case, advice
 from .trial_case import IRREVERSIBLE, NEW, OLD, REFUSED
 
@@ -139,7 +139,8 @@ def downgrade(ctx: Context) -> Entry:
 
 def old_standby(ctx: Context) -> Entry:
     """The operator stops after a new server has led, and the last old server can no longer lead."""
-    cluster, _ = built(ctx, OLD, NEW, leader=0, make=build_operated, namespace=ctx.name)
+    cluster = operated_cluster(ctx, OLD, NEW)
+    cluster.place_leader(0)
     case = Case(ctx, cluster)
     case.store(TEXT)
     case.token = ""
@@ -168,7 +169,11 @@ def old_standby(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("history-chart", Stage.CHART, "Events and the history tell each run", of_chart),
-    Scenario("history-operator", Stage.OPERATOR, "the same, with true checkpoints", of_operator, needs_operator=True),
-    Scenario("operator-downgrade", Stage.OPERATOR, "the printed patch downgrade", downgrade, needs_operator=True),
-    Scenario("operator-old-standby", Stage.OPERATOR, "the first command ends it", old_standby, needs_operator=True),
+    Scenario(
+        "history-operator", Stage.OPERATOR, "the same, with true checkpoints", of_operator, operator=Operator.RELEASE
+    ),
+    Scenario("operator-downgrade", Stage.OPERATOR, "the printed patch downgrade", downgrade, operator=Operator.RELEASE),
+    Scenario(
+        "operator-old-standby", Stage.OPERATOR, "the first command ends it", old_standby, operator=Operator.RELEASE
+    ),
 ]

@@ -7,6 +7,7 @@ from functools import partial
 from fixture.chart import ChartCluster
 from fixture.key_holder import KeyHolder
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import Scenario, Stage, check, entry, image_of
@@ -14,7 +15,7 @@ from .chart import served
 from .chart_case import Entry, check_secret
 from .chart_rolling_update import check_strategy_restored
 from .dialogue import CTRL_C
-from .operated import check_settled, get_stuck, is_upgrading, under_load
+from .operator_case import beside_other, check_version, get_stuck, is_upgrading, under_load
 from .page_reader import Reader, blocks, reading, reading_with_chart
 from .rest import pod_uids
 from .restarted import renewed
@@ -28,7 +29,7 @@ def rolling_with_operator(ctx: Context) -> Entry:
     with under_load(ctx, FROM, TO) as (cluster, beside), reading(ctx, cluster) as reader:
         reader.administer(role)
         reader.run(upgrade)
-        check_settled(ctx, cluster, TO)
+        check_version(cluster, TO)
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
@@ -81,7 +82,7 @@ def blue_green(ctx: Context) -> Entry:
             for block in stops:
                 reader.run(block, _PAUSED)
             reader.run(last)
-            check_settled(ctx, cluster, FROM if last == finish else OLDER, quiet_seconds=10)
+            check_version(cluster, FROM if last == finish else OLDER)
     return entry(OLDER, FROM, [], beside, exit_code=0)
 
 
@@ -100,7 +101,7 @@ def pause_and_resume(ctx: Context) -> Entry:
         reader.administer(blocks("rolling", "With the operator")[0])
         _pause_during(reader, f"--to {FROM}")
         reader.run(blocks("pause", "If baoctl's run is stuck")[0])
-        check_settled(ctx, cluster, OLDER, quiet_seconds=10)
+        check_version(cluster, OLDER)
 
         pods = pod_uids(cluster)
         _pause_during(reader, "--restart")
@@ -109,7 +110,7 @@ def pause_and_resume(ctx: Context) -> Entry:
 
         get_stuck(ctx, cluster)
         reader.run(undo)
-        check_settled(ctx, cluster, OLDER, quiet_seconds=10)
+        check_version(cluster, OLDER)
 
         cluster.declare(FROM)
         until(lambda: FROM in cluster.versions().values(), 120, "the operator replaces a pod", every=0.5)
@@ -117,7 +118,7 @@ def pause_and_resume(ctx: Context) -> Entry:
         check(is_upgrading(cluster), "the operator has finished its upgrade")
         reader.run(finish)
         cluster.operator.start()
-        check_settled(ctx, cluster, FROM)
+        check_version(cluster, FROM)
     return entry(OLDER, FROM, [], beside, exit_code=0)
 
 
@@ -128,7 +129,7 @@ def pipeline_with_operator(ctx: Context) -> Entry:
         reader.administer(blocks("pipelines", "Pipelines")[0])
         reader.administer(role)
         reader.run_job(job)
-        check_settled(ctx, cluster, TO, quiet_seconds=10)
+        check_version(cluster, TO)
         pods = pod_uids(cluster)
         reader.run_job(job)
         check(pod_uids(cluster) == pods, "the second job restarted a server")
@@ -171,7 +172,7 @@ SCENARIOS = [
         )
     ),
     *(
-        Scenario(name, Stage.OPERATOR, summary, body, needs_operator=True)
+        Scenario(name, Stage.OPERATOR, summary, body, operator=Operator.RELEASE)
         for name, summary, body in (
             ("job-rolling-operator", "the manual's rolling upgrade with the operator", rolling_with_operator),
             ("job-bluegreen", "the manual's blue/green upgrade, and each way back", blue_green),
@@ -180,3 +181,6 @@ SCENARIOS = [
         )
     ),
 ]
+_WITH_OPERATOR = [it.name for it in SCENARIOS if it.operator]
+SCENARIOS += beside_other(Operator.PREVIOUS, SCENARIOS, *_WITH_OPERATOR)
+SCENARIOS += beside_other(Operator.LEGACY, SCENARIOS, "job-rolling-operator")

@@ -9,16 +9,16 @@ from functools import partial
 from itertools import pairwise
 from typing import Any, NamedTuple
 
-from fixture.cluster import OpenBaoCluster
-from fixture.operated import build_operated
+from fixture.operated import OperatedCluster
 from fixture.resource_watch import ResourceWatch
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, Stage, built, check, entry, image_of
+from .base import Baoctl, Scenario, Stage, check, entry
 from .dialogue import Dialogue, commands
 from .events import done, on
-from .operated import FROM, TO, Entry
+from .operator_case import FROM, TO, Entry, User, check_version, operated_cluster, under_load
 from .terminal import shell
 
 _REFUSED, _PAUSED = 3, 7
@@ -49,27 +49,14 @@ class _Reported(NamedTuple):
         return (self.phase, self.upgrading) == ("Upgrading", "True")
 
 
-def operated_cluster(ctx: Context, version: str = FROM, to: str = TO, **shape: Any) -> OpenBaoCluster:
-    """Return a cluster that was never upgraded, with its operator and the admission lock."""
-    cluster: OpenBaoCluster = built(ctx, version, to, make=build_operated, namespace=ctx.name, **shape)[0]
-    return cluster
-
-
-def _start(ctx: Context, cluster: OpenBaoCluster, command: str, *flags: str, output: str = "ndjson") -> Baoctl:
-    return Baoctl(ctx, *command.split(), cluster.name, "-n", cluster.namespace, *flags, output=output)
-
-
-def check_finished(cluster: OpenBaoCluster) -> None:
-    check(set(cluster.versions().values()) == {TO}, f"the servers run {cluster.versions()}")
+def check_finished(cluster: OperatedCluster) -> None:
     idle = _Reported("Running", "False", False, "Idle", [])
     until(lambda: _Reported.of(cluster.resource()) == idle, 30, "the status reports no upgrade")
-    found = cluster.resource()
-    state = (found["spec"]["image"], found["status"]["currentVersion"], bool(found["spec"].get("paused")))
-    check(state == (image_of(TO), TO, False), f"spec.image, currentVersion and spec.paused are {state}")
+    check_version(cluster, TO)
 
 
 @contextlib.contextmanager
-def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]:
+def _shown_as_upgrading(ctx: Context, cluster: OperatedCluster) -> Iterator[None]:
     """Check the phase and the condition while the status has a run. The history is saved in status.txt."""
     history: list[tuple[float, _Reported]] = []
     stopped, began = threading.Event(), time.monotonic()
@@ -92,19 +79,16 @@ def _shown_as_upgrading(ctx: Context, cluster: OpenBaoCluster) -> Iterator[None]
 
 def rolling_status(ctx: Context) -> Entry:
     """The run is killed at its first pod, resumed, paused at its second pod, and resumed again."""
-    cluster = operated_cluster(ctx)
-    with _shown_as_upgrading(ctx, cluster):
-        role = _start(ctx, cluster, "rbac", "--as-operator", "--subject", "user:on-call", output="json").finish()
-        ctx.stack.apply(*role.result["items"])
-        limited = ctx.stack.kubeconfig_for("on-call")
-        killed = _start(ctx, cluster, "upgrade rolling", "--to", TO, *_UNATTENDED)
+    with under_load(ctx) as (cluster, beside), _shown_as_upgrading(ctx, cluster):
+        user = User(ctx, cluster, "--as-operator")
+        killed = user.start("upgrade rolling", "--to", TO, *_UNATTENDED)
         killed.until(on("podTerminating"))
         # A killed process cannot restore the status, so it gets the time to do that first.
         time.sleep(_RESTORE_SECONDS)
         killed.kill()
-        paused = _start(ctx, cluster, "resume", *_UNATTENDED)
+        paused = user.start("resume", *_UNATTENDED)
         paused.until(done("release"))
-        pause = Baoctl(ctx, "pause", cluster.name, "-n", cluster.namespace, "--wait", kubeconfig=limited).finish()
+        pause = user.run("pause", "--wait")
         check("is unfinished" in pause.result["message"], pause.stdout)
         printed = [it["pod"] for it in paused.finish(_PAUSED).result["pods"]]
         at_exit = _Reported.of(cluster.resource())
@@ -114,33 +98,34 @@ def rolling_status(ctx: Context) -> Entry:
             stored = {f"{cluster.name}-{it}" for it in reported.completed}
             check(printed and stored.issuperset(printed), f"baoctl completed {printed}, but the status is {reported}")
             check(reported.shows_upgrade, f"after the pause, the status is {reported}")
-        last = Baoctl(ctx, *pause.result["nextSteps"][0]["command"]["args"], "--yes", kubeconfig=limited).finish()
-    return entry(FROM, TO, [killed, paused, last])
+        words = pause.result["nextSteps"][0]["command"]["args"]
+        last = Baoctl(ctx, *words, "--yes", kubeconfig=user.kubeconfig).finish()
+    return entry(FROM, TO, [killed, paused, last], beside)
 
 
 def blue_green_status(ctx: Context) -> Entry:
     """With two servers, no voter is spare, and none is restarted. The run is killed, resumed, paused and resumed."""
-    cluster = operated_cluster(ctx, blue_green=True, replicas=2)
-    with _shown_as_upgrading(ctx, cluster):
-        killed = _start(ctx, cluster, "upgrade bluegreen", "--to", TO, *_UNATTENDED)
+    with under_load(ctx, blue_green=True, replicas=2) as (cluster, beside), _shown_as_upgrading(ctx, cluster):
+        user = User(ctx, cluster, "--for", "bluegreen", "--as-operator")
+        killed = user.start("upgrade bluegreen", "--to", TO, *_UNATTENDED)
         killed.until(done("createStatefulSet"))
         time.sleep(_RESTORE_SECONDS)
         killed.kill()
-        paused = _start(ctx, cluster, "resume", *_UNATTENDED)
+        paused = user.start("resume", *_UNATTENDED)
         paused.until(on("leaseAcquired"))
-        _start(ctx, cluster, "pause", "--wait").finish()
+        user.run("pause", "--wait")
         paused.finish(_PAUSED)
         check(_Reported.of(cluster.resource()).shows_upgrade, "the status does not show the paused run")
-        last = _start(ctx, cluster, "resume", *_UNATTENDED).finish()
+        last = user.start("resume", *_UNATTENDED).finish()
         cluster.until_gone(cluster.shape.pods())
     (step,) = last.result["nextSteps"]
     ctx.stack.kubectl(*step["command"]["args"])
     claims = ctx.stack.kubectl("get", "pvc", "-n", cluster.namespace, "-o", "name").stdout.split()
-    check([it.partition("/data-")[2] for it in claims] == cluster.shape.of(TO).pods(), f"the claims are {claims}")
-    return entry(FROM, TO, [killed, paused, last], replicas=2)
+    check([it.partition("/data-")[2] for it in claims] == cluster.shape.pods(), f"the claims are {claims}")
+    return entry(FROM, TO, [killed, paused, last], beside, replicas=2)
 
 
-def _raise_only_version(cluster: OpenBaoCluster) -> None:
+def _raise_only_version(cluster: OperatedCluster) -> None:
     """Leave the operator's upgrade stuck, because the only server has no successor as leader."""
     cluster.patch("openbaoclusters", cluster.name, {"spec": {"version": TO}}, "kubectl-patch")
     until(lambda: cluster.resource()["status"]["upgrade"]["lastErrorReason"], 150, "the upgrade fails", every=1)
@@ -160,7 +145,7 @@ def printed_take_over(ctx: Context) -> Entry:
     return entry(FROM, TO, replicas=1, exit_code=0)
 
 
-def _follow_guide(ctx: Context, cluster: OpenBaoCluster, required: dict[str, str]) -> Entry:
+def _follow_guide(ctx: Context, cluster: OperatedCluster, required: dict[str, str]) -> Entry:
     folder, environment = shell(ctx)
     dialogue = Dialogue(ctx, folder, environment, f"baoctl upgrade -n {cluster.namespace}")
     dialogue.answer_when_asked({**_CONSENTS, **required})
@@ -187,20 +172,25 @@ def first_trial(ctx: Context) -> Entry:
     cluster = operated_cluster(ctx, TO, without_ldap, replicas=1)
     cluster.admin("POST", "sys/auth/corp", {"type": "ldap"})
     flags = ("--to", without_ldap, "--as-operator", "--allow-downtime", "--accept-one-way", "--allow-no-snapshot")
-    run = _start(ctx, cluster, "preflight", *flags, output="json").finish(_REFUSED)
+    run = Baoctl(ctx, "preflight", cluster.name, "-n", cluster.namespace, *flags, output="json").finish(_REFUSED)
     failed = [it for it in run.result["findings"] if it["verdict"] == "fail"]
     check(any("trial" in it["id"] and "auth/corp/" in str(it) for it in failed), f"the failed checks are {failed}")
     return entry(TO, TO, [run], replicas=1)
 
 
 SCENARIOS = [
-    Scenario(f"operator-{name}", Stage.OPERATOR, summary, body, needs_operator=True)
+    Scenario(f"operator-{name}", Stage.OPERATOR, summary, body, operator=Operator.RELEASE)
     for name, summary, body in (
         ("status-rolling", "the status shows a killed, resumed and paused run", rolling_status),
         ("status-bluegreen", "the same for a blue/green run", blue_green_status),
         ("take-over-printed", "one printed command finishes an upgrade that lacks its image", printed_take_over),
         ("take-over-guided", "the guide finishes an upgrade that lacks its image", guided_take_over),
-        ("first-token", "without self-initialization, the guide asks for a token", first_token),
         ("first-trial", "a trial before the first upgrade finds an LDAP mount", first_trial),
     )
 ]
+# The releases create no cluster without self-initialization.
+SCENARIOS.append(
+    Scenario(
+        "operator-first-token", Stage.OPERATOR, "the guide asks for a token", first_token, operator=Operator.LEGACY
+    )
+)

@@ -7,6 +7,7 @@ from fixture.cluster import OpenBaoCluster
 from fixture.node import Node
 from fixture.operated import build_operated
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import ON, Baoctl, Scenario, Stage, built, check, entry, upgrade, watched
@@ -134,7 +135,7 @@ SCENARIOS = [
         Stage.OPERATOR,
         "repairs and those steps beside the operator",
         beside_operator,
-        needs_operator=True,
+        operator=Operator.RELEASE,
     ),
     Scenario("snapshot-save", Stage.UNHEALTHY, "snapshot save and verify on a chart cluster", saved),
 ]

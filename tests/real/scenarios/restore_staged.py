@@ -7,6 +7,7 @@ from typing import Any
 from fixture.operated import build_operated
 from fixture.slow_link import slow_link
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, Stage, built, check, entry
@@ -119,6 +120,10 @@ SCENARIOS = [
     Scenario("restore-slow-link-empty", Stage.REPAIR, "the same onto an empty volume", onto_empty_volume),
     Scenario("restore-slow-link-disturbed", Stage.REPAIR, "the same with faults during the copy", disturbed),
     Scenario(
-        "operator-restore-slow-link", Stage.OPERATOR, "the same with the operator", with_operator, needs_operator=True
+        "operator-restore-slow-link",
+        Stage.OPERATOR,
+        "the same with the operator",
+        with_operator,
+        operator=Operator.RELEASE,
     ),
 ]

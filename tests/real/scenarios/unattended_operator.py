@@ -2,14 +2,16 @@
 
 import shlex
 
-from fixture.cluster import OpenBaoCluster
+from fixture import names
+from fixture.operated import OperatedCluster
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, Stage, check, entry, image_of
 from .dialogue import Dialogue
-from .operated import FROM, TO, Entry
-from .operator_paths import check_finished, operated_cluster
+from .operator_case import FROM, TO, Entry, operated_cluster
+from .operator_paths import check_finished
 from .rest import pod_uids
 from .terminal import shell
 
@@ -17,26 +19,27 @@ _NEXT = "2.7.2"
 _FLAGS = ("--unattended", "--as-operator", "--allow-downtime")
 
 
-def _sync(ctx: Context, cluster: OpenBaoCluster, version: str, expect: int, *flags: str) -> Baoctl:
+def _sync(ctx: Context, cluster: OperatedCluster, version: str, expect: int, *flags: str) -> Baoctl:
     on = (cluster.name, "-n", cluster.namespace)
     Baoctl(ctx, "pause", *on, "--wait", output="json").finish()
-    cluster.patch("openbaoclusters", cluster.name, {"spec": {"version": version, "image": image_of(version)}})
+    cluster.declare(version)
     return Baoctl(ctx, "upgrade", "rolling", *on, *_FLAGS, *flags).finish(expect, seconds=240)
 
 
-def _is_paused(cluster: OpenBaoCluster) -> bool:
+def _is_paused(cluster: OperatedCluster) -> bool:
     return bool(cluster.resource()["spec"].get("paused"))
 
 
 def no_login(ctx: Context) -> Entry:
     """The first idle sync finds that there is no login, and ends its pause."""
-    cluster = operated_cluster(ctx, replicas=1, self_init=False)
+    cluster = operated_cluster(ctx, replicas=1)
+    cluster.admin("DELETE", f"auth/jwt-operator/role/{names.UPGRADE_ROLE}")
     error = _sync(ctx, cluster, FROM, 3).result["error"]
     check("auth.login" in error["message"] and not _is_paused(cluster), f"the sync has failed with {error}")
     return entry(FROM, FROM, exit_code=3, replicas=1)
 
 
-def _upgrade_during_maintenance(ctx: Context, cluster: OpenBaoCluster) -> None:
+def _upgrade_during_maintenance(ctx: Context, cluster: OperatedCluster) -> None:
     """Run both commands that a sync prints if a commit waits for the end of the maintenance."""
     cluster.patch("openbaoclusters", cluster.name, {"spec": {"paused": True}}, "kubectl-patch")
     ctx.stack.ensure_image(image_of(_NEXT))
@@ -94,7 +97,7 @@ def halt(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario(f"operator-sync-{name}", Stage.OPERATOR, summary, body, needs_operator=True)
+    Scenario(f"operator-sync-{name}", Stage.OPERATOR, summary, body, operator=Operator.RELEASE)
     for name, summary, body in (
         ("no-login", "an idle sync fails without a login", no_login),
         ("maintenance", "a sync leaves a person's spec.paused alone", maintenance),

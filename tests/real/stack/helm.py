@@ -39,7 +39,7 @@ def prepare(directory: str | None) -> None:
     """Make scenarios install the chart in `directory`, or the imitation if it is None."""
     if directory is None:
         os.environ.pop(_CHART, None)
-        # Only the scenarios of baoctl's own chart need helm then.
+        # Only the operator and the scenarios of baoctl's own chart need helm then.
         with contextlib.suppress(StackError):
             os.environ[_HELM] = str(_binary())
         return

@@ -37,7 +37,8 @@ def _versions() -> list[str]:
 def known():
     """Every reference that `write` can make."""
     tagged = [_OPENBAO + version for version in _versions()]
-    return [PAUSE, EXECUTOR, CRASHING, baoctl_image.REFERENCE, *tagged, *operator.IMAGES]
+    operators = [reference for build in operator.given() for reference in build.images]
+    return [PAUSE, EXECUTOR, CRASHING, baoctl_image.REFERENCE, *tagged, *operators]
 
 
 def write(stream, reference, scratch, pause_program):
@@ -50,10 +51,11 @@ def write(stream, reference, scratch, pause_program):
     if reference == baoctl_image.REFERENCE:
         return baoctl_image.write(stream, scratch)
     base = oci.write_layer(scratch / "base.tar", _base())
-    if image := operator.IMAGES.get(reference):
-        binaries = [{"name": name, "file": operator.directory() / name} for name in image.binaries]
-        layers = [base, oci.write_layer(scratch / "operator.tar", binaries)]
-        return oci.write_archive(stream, reference, layers, [f"/{image.binaries[0]}"], image.user)
+    for build in operator.given():
+        if image := build.images.get(reference):
+            binaries = [{"name": name, "file": build.directory / name} for name in image.binaries]
+            layers = [base, oci.write_layer(scratch / "operator.tar", binaries)]
+            return oci.write_archive(stream, reference, layers, [f"/{image.binaries[0]}"], image.user)
     if reference == CRASHING:
         layers = [base, oci.write_layer(scratch / "crash.tar", [{"name": "bin/bao", "data": _CRASH}])]
         return oci.write_archive(stream, reference, layers, ["/bin/bao"], "100:1000")

@@ -28,16 +28,16 @@ def main(arguments):
             return _embedded_only(options)
         if options.explore or options.replay:
             _request_episodes(options)
+        operator.prepare(options.operator)
         scenarios = scenarios_run.chosen(
             options.scenarios, options.all, options.conformance, options.bench,
-            chart=options.chart is not None, operator=options.operator is not None, stage=options.stage)
+            chart=options.chart is not None, operators=[it.operator for it in operator.given()], stage=options.stage)
         if not scenarios and not (options.keep or options.exec):
             raise StackError("there is no scenario to run")
         nodes = workers.requested_nodes()
-        operator.prepare(options.operator)
         helm.prepare(options.chart)
         servers.prepare(options.servers)
-        if scenarios and len(skipped := scenarios_run.reasons_to_skip(scenarios)) == len(scenarios):
+        if scenarios and not (options.keep or options.exec) and len(skipped := scenarios_run.reasons_to_skip(scenarios)) == len(scenarios):
             for name, reason in skipped.items():
                 print(f"scenario {name}: skipped: {reason}")
                 if options.results:
@@ -100,9 +100,9 @@ def _parse(arguments):
         "the imitation; without names: run the chart scenarios",
     )
     parser.add_argument(
-        "--operator", metavar="DIR",
-        help=f"install the real openbao-operator from this directory, which contains {', '.join(operator.FILES)}; "
-        "without names: run the scenarios that require it",
+        "--operator", metavar="DIR", action="append", default=[],
+        help=f"install the real openbao-operator from this directory, which contains {operator.EXPECTED}; repeat "
+        "it for several versions; without names: run the scenarios that require them",
     )
     parser.add_argument(
         "--servers", metavar="DIR",
@@ -147,8 +147,10 @@ def _parse(arguments):
         parser.error("--bench cannot be combined with --conformance, --keep or --exec")
     if options.servers is not None and options.kubeconfig:
         parser.error("--servers cannot be combined with --kubeconfig")
-    if options.operator is not None and (options.kubeconfig or options.conformance or options.keep):
-        parser.error("--operator cannot be combined with --kubeconfig, --conformance or --keep")
+    if options.operator and (options.kubeconfig or options.conformance):
+        parser.error("--operator cannot be combined with --kubeconfig or --conformance")
+    if len(options.operator) > 1 and (options.keep or options.exec):
+        parser.error("--operator cannot be repeated with --keep or --exec")
     return options
 
 
@@ -187,7 +189,7 @@ def _list(conformance, stage):
             continue
         marks = f"{scenario.stage!s:16} {'timed' if scenario.alone else '':5}"
         note = " (requires --chart)" if scenario.needs_chart else ""
-        note += " (requires --operator)" if scenario.needs_operator else ""
+        note += f" (requires --operator: {scenario.operator.value})" if scenario.operator else ""
         note += f" ({scenario.nodes} nodes)" if scenario.nodes else ""
         print(f"{scenario.name:40} {marks}  {scenario.summary}{note}")
     return 0
@@ -239,20 +241,19 @@ def _all(scenarios, options, environment, nodes):
     holder = sandbox.Run()
     try:
         board = Board(options.results or holder.folder / "board")
-        # The real operator would also reconcile the stand-in's clusters, so it gets separate stacks.
-        operated = [scenario.name for scenario in scenarios if scenario.needs_operator and options.operator is not None]
-        rest = [scenario for scenario in scenarios if scenario.name not in operated]
-        alone = [scenario.name for scenario in rest if scenario.alone or options.bench]
-        others = [scenario.name for scenario in rest if scenario.name not in alone]
         plan = {"board": str(board.folder), "conformance": options.conformance, "script": None, "gateway": None}
-        sizes = {scenario.name: scenario.nodes or nodes for scenario in scenarios}
-        code, lanes = 0, 1 if options.bench else options.lanes
-        for group, most in ((alone, 1), (others, lanes), (operated, lanes)):
-            for size in sorted({sizes[name] for name in group}):
-                names = [name for name in group if sizes[name] == size]
-                sized = {**environment, workers.VARIABLE: str(size)}
-                if code != 130:
-                    code = _lanes(names, min(most, len(names)), plan, sized) or code
+        directories = {it.operator: str(it.directory) for it in operator.given()}
+        groups = {}
+        for scenario in scenarios:
+            # An operator would reconcile every cluster of its stack, so each gets stacks of its own.
+            most = 1 if scenario.alone or options.bench else options.lanes
+            key = (most, directories.get(scenario.operator, ""), scenario.nodes or nodes)
+            groups.setdefault(key, []).append(scenario.name)
+        code = 0
+        for (most, directory, size), names in sorted(groups.items()):
+            own = {**environment, workers.VARIABLE: str(size), operator.VARIABLE: directory}
+            if code != 130:
+                code = _lanes(names, min(most, len(names)), plan, own) or code
         concluded = scenarios_run.conclude(scenarios, board, options.conformance, options.bench)
         return code or concluded
     finally:

@@ -53,8 +53,8 @@ def registered(conformance=False):
     return [*all_scenarios(), *controls.SCENARIOS]
 
 
-def chosen(names, everything, conformance=False, bench=False, chart=False, operator=False, stage=None):
-    """The scenarios to run: the named ones, all, or those of a stage, the benchmark, the chart or the operator."""
+def chosen(names, everything, conformance=False, bench=False, chart=False, operators=(), stage=None):
+    """The scenarios to run: the named ones, all, or those of a stage, the benchmark, the chart or some operators."""
     known = registered(conformance)
     unknown = set(names) - {scenario.name for scenario in known}
     if unknown:
@@ -64,9 +64,9 @@ def chosen(names, everything, conformance=False, bench=False, chart=False, opera
         return [scenario for scenario in known if scenario.name in names]
     if stage:
         return [scenario for scenario in known if scenario.stage is stage]
-    if (chart or operator) and not (everything or bench):
+    if (chart or operators) and not (everything or bench):
         return [scenario for scenario in known
-                if (chart and scenario.name.startswith("chart-")) or (operator and scenario.needs_operator)]
+                if (chart and scenario.name.startswith("chart-")) or scenario.operator in operators]
     default = Stage.CONFORMANCE if conformance else Stage.CI
     return [scenario for scenario in known if everything or (scenario.alone if bench else scenario.stage is default)]
 
