@@ -23,6 +23,15 @@ _STATUS_SECONDS = 10
 _RECOVERY_SECONDS = 20
 # Allows for the noise of the allocator.
 _MEMORY_RATIO = 1.05
+_SHARE_OF_OPERATOR_TIME = {"rolling": 0.6, "bluegreen": 0.45}
+_SEEN_BY_CLIENT = {
+    "gap_ms": "write gap (ms)",
+    "timeouts": "timeouts",
+    "redirects": "redirects",
+    "failed": "failed writes",
+}
+
+Row = tuple[str, Callable[[list[float]], float], list[float], float | None]
 
 
 @dataclass(frozen=True)
@@ -62,7 +71,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
     trial = [entry["trial"] for entry in passed if "trial" in entry]
     idle = [entry["idle"] for entry in passed if "idle" in entry]
     manual_ratios = [round(gap / median(manual), 3) for gap in gaps if manual]
-    rows: list[tuple[str, Callable[[list[float]], float], list[float], float | None]] = [
+    rows: list[Row] = [
         ("rolling: total time (s)", median, _samples(rolling, "baoctl_seconds"), None),
         ("rolling: own time per pod, reported (ms)", median, _samples(pods, "own_ms"), _OWN_MS),
         ("rolling: own time per pod, observed (ms)", median, _samples(pods, "own_seen_ms"), _OWN_MS),
@@ -104,6 +113,7 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         ("migrate: downtime / bare steps", max, _samples(migrate, "downtime_ratio"), _DOWNTIME_RATIO),
         ("trial: added time (s)", max, _samples(trial, "added_s"), _TRIAL_SECONDS),
         ("trial: memory with 200 MB / with 20 MB", max, _samples(trial, "memory_ratio"), _MEMORY_RATIO),
+        *(row for entry in passed if "compared" in entry for row in _compared_with_operator(entry["compared"])),
         ("peak memory (KiB)", max, _samples(passed, "peak_rss_kib"), _RSS_KIB),
     ]
     return [
@@ -111,6 +121,23 @@ def figures(entries: Sequence[Entry]) -> list[Figure]:
         for name, statistic, samples, target in rows
         if samples
     ]
+
+
+def _compared_with_operator(measured: Entry) -> list[Row]:
+    """Return the rows of one strategy. What a client sees during the operator's own upgrade is baoctl's target."""
+    strategy, operator, baoctl = measured["strategy"], measured["operator"], measured["baoctl"]
+    share = round(baoctl["seconds"] / operator["seconds"], 3)
+    rows: list[Row] = [
+        (f"{strategy} by the operator: time (s)", max, [operator["seconds"]], None),
+        (f"{strategy} by baoctl: time (s)", max, [baoctl["seconds"]], None),
+        (f"{strategy} by baoctl: time / operator's", max, [share], _SHARE_OF_OPERATOR_TIME[strategy]),
+    ]
+    for key, name in _SEEN_BY_CLIENT.items():
+        # A redirect counts as a failed write, and has no target of its own.
+        target = {"timeouts": 0, "redirects": None}.get(key, operator[key])
+        rows.append((f"{strategy} by the operator: {name}", max, [operator[key]], None))
+        rows.append((f"{strategy} by baoctl: {name}", max, [baoctl[key]], target))
+    return rows
 
 
 def _samples(entries: Iterable[Entry], key: str) -> list[float]:

@@ -9,7 +9,8 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                drills_network, drills_service, fleet_jobs, fleet_terminal, going_back,
                green_broken, guarded, guided, hook, hung_step_down, in_cluster_job, interrupted, killed, kubebao,
                large_data, locked, maintenance, manual, manual_gitops, migrate, migrate_speed,
-               mounts, none_can_lead, operated, operator_paths, operator_role, pasted, pinned, pinned_client, pod_trouble,
+               mounts, none_can_lead, operated, operator_paths, operator_role, operator_speed,
+               pasted, pinned, pinned_client, pod_trouble,
                read_replicas, main_jobs, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place, restore_receiver, restore_staged,
                checked_input, cures, history, doubts, egress, everyday, everyday_standalone, everyday_surroundings,
@@ -51,4 +52,4 @@ def all_scenarios():
             *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS, *manual_gitops.SCENARIOS, *drills_network.SCENARIOS,
             *drills_service.SCENARIOS, *egress.SCENARIOS, *replacement.SCENARIOS, *staying_up.SCENARIOS,
             *trial_control.SCENARIOS, *untested_changes.SCENARIOS, *released_rights.SCENARIOS,
-            *pasted.SCENARIOS, *operator_paths.SCENARIOS, *maintenance.SCENARIOS]
+            *pasted.SCENARIOS, *operator_paths.SCENARIOS, *operator_speed.SCENARIOS, *maintenance.SCENARIOS]
