@@ -12,7 +12,7 @@ GROUPS = {
     "simulated": "long bugs examples seeds sweeps repair_sweep fleet_bench",
     "upgrades": "ci real paths rolling bluegreen chart umbrella rolling_update fleet conformance conformance_long",
     "checks": "config seals trial replacement",
-    "operators": "operator kubebao",
+    "operators": "operator",
     "incidents": "unhealthy repair drills nodes maintenance replays explore episodes",
     "distribution": "docs macos workflow licenses install release packaged manual bench",
 }

@@ -11,12 +11,10 @@ REQUIRED = {
     "rolling and blue/green upgrades with the real operator, each with a kill and a pause": """
         operator-status-rolling operator-status-bluegreen operator-declared
         operator-bluegreen-promoted operator-bluegreen-stuck operator-sync-halt operator-doubts-*
-        drill-locked-member drill-locked-quorum drill-locked-too-old
+        drill-locked-member drill-locked-quorum drill-locked-too-old operator-rollback operator-bluegreen-claims
     """,
-    "the stand-ins for the operator": """
-        killed-partition point-of-no-return bluegreen/bg-killed bg-rollback kubebao-rolling kubebao-0.6-rolling
-        kubebao-bg
-    """,
+    "earlier operators": "previous-job-rolling-operator legacy-job-rolling-operator",
+    "the stand-in for the operator": "killed-partition point-of-no-return bluegreen/bg-killed bg-rollback",
     "the chart with one server and three, with Shamir and auto-unseal": """
         doubts-one-server everyday-one-server everyday-three-shamir chart/chart-killed chart-keys-killed
         chart-within-2.7 checked-*

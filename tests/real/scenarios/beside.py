@@ -1,6 +1,6 @@
 """Owns what runs beside baoctl in a scenario: the writer, the watch over leaders, the operator."""
 
-from fixture import ColouredStandIn, GuardedStandIn, LeaderWatch, OperatorStandIn, Writer, gap_within
+from fixture import ColouredStandIn, LeaderWatch, OperatorStandIn, Writer, gap_within
 
 # Around a leader move: from a moment before the old leader was last heard.
 MARGIN = 0.5
@@ -14,8 +14,7 @@ class Beside:
 
     def __init__(self, cluster, operator=True):
         self.cluster = cluster
-        rolling = GuardedStandIn if cluster.shape.since_0_6 else OperatorStandIn
-        stand_in = ColouredStandIn if cluster.shape.blue_green else rolling
+        stand_in = ColouredStandIn if cluster.shape.blue_green else OperatorStandIn
         self._operator = stand_in(cluster) if operator else None
         self._writer, self._watch = Writer(cluster), LeaderWatch(cluster)
         self.writer = self.leaders = None

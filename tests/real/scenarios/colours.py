@@ -162,9 +162,6 @@ def _restless(before, colours, shape, gone):
     found += foreign(cluster, before.dead_holder)
     if refused := replay_operator_status_applies(cluster):
         found.append(f"the operator's applies are refused: {refused}")
-    if not blue.revisioned and shape != blue:
-        # Green has other names and labels than an unrevisioned blue, so they cannot be compared.
-        return found
     then = _unrevised(before.resting, blue)
     now = _unrevised(resting(cluster, shape.version, blue.image, colours.green.image), shape)
     found += [line for line in differences(then, now) if not line.startswith(_GAINED)]

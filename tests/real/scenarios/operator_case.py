@@ -66,6 +66,7 @@ class User:
         subject = f"serviceaccount:{cluster.namespace}:{metadata['name']}"
         printed = Baoctl(ctx, "rbac", *self._on, "--subject", subject, *flags, output="json").finish().result
         ctx.stack.apply({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}, *printed["items"])
+        self.name = f"system:{subject}"
         self.kubeconfig = Path(ctx.stack.service_account_kubeconfig(cluster.namespace, metadata["name"]))
 
     def start(self, command: str, *arguments: object, **options: Any) -> Baoctl:

@@ -2,16 +2,15 @@
 
 import json
 import shlex
-from functools import partial
 
-from fixture import policies
 from fixture.waiting import until
+from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import Scenario, Stage, built, check
 from .chart_case import Entry
 from .drill_case import TEXT, VERSION, Incident, healthy, remedies
-from .locked import locked
+from .operator_case import operated_cluster
 from .repair_case import Case, self_joining
 
 
@@ -61,9 +60,9 @@ def self_init_login(ctx: Context) -> Entry:
     return healthy(case)
 
 
-def read_replicas(ctx: Context, operator: str = "since0.4") -> Entry:
+def read_replicas(ctx: Context) -> Entry:
     """The printed commands stop a read replica for a quorum recovery, and prepare its return."""
-    cluster, _ = built(ctx, VERSION, shape=operator, read_replicas=1)
+    cluster = operated_cluster(ctx, VERSION, spec={"readReplicas": {"replicas": 1}})
     case = Case(ctx, cluster)
     case.store(TEXT)
     arguments = (*case.lose_quorum(0), "--as-operator")
@@ -72,17 +71,9 @@ def read_replicas(ctx: Context, operator: str = "since0.4") -> Entry:
         for step in remedies(case.run("repair quorum", *arguments, expect=expect)):
             Incident(case).run([step["command"]["program"], *step["command"]["args"]])
 
-    with policies.enforced(cluster) if operator == "0.7" else locked(cluster, operator):
-        follow(3)
-        until(
-            lambda: "prod-read-0" not in ctx.stack.kubectl("-n", cluster.namespace, "get", "pods").stdout,
-            60,
-            "it stops",
-        )
-        follow(0)
-    check(not cluster.resource()["spec"]["paused"], "the operator is still paused")
-    # The operator would do this.
-    ctx.stack.kubectl("-n", cluster.namespace, "scale", "statefulset", "prod-read", "--replicas=1")
+    follow(3)
+    until(lambda: not cluster.nodes(read_replicas=True), 60, "the read replica stops")
+    follow(0)
     cluster.wait(120)
     return healthy(case)
 
@@ -90,8 +81,11 @@ def read_replicas(ctx: Context, operator: str = "since0.4") -> Entry:
 SCENARIOS = [
     Scenario("restore-erased-token", Stage.REPAIR, "the event stream of a restore, and how to undo it", erased_token),
     Scenario("restore-self-init-login", Stage.REPAIR, "a restore with the printed login", self_init_login),
-    Scenario("repair-read-replicas", Stage.REPAIR, "a quorum recovery with a read replica", read_replicas),
     Scenario(
-        "kubebao-read-replicas", Stage.KUBEBAO, "the same with operator 0.7", partial(read_replicas, operator="0.7")
+        "operator-quorum-read-replica",
+        Stage.OPERATOR,
+        "a quorum recovery with a read replica",
+        read_replicas,
+        operator=Operator.RELEASE,
     ),
 ]

@@ -15,8 +15,6 @@ _KINDS = ("openbaoclusters", "statefulsets", "services", "configmaps", "secrets"
           "serviceaccounts", "poddisruptionbudgets", "jobs", "roles", "rolebindings",
           "persistentvolumeclaims", "limitranges", "resourcequotas")
 _OWN_PREFIX = "baoctl.openbao.org/"
-# From 0.6 the operator renders these again after an upgrade; `kubebao` checks their values.
-_RENDERED = (names.GENERATION, names.TEMPLATE_HASH, names.CONFIG_HASH)
 
 
 class Before:
@@ -166,8 +164,6 @@ def resting(cluster, version, *images):
             key: item["metadata"].get(key) for key in ("labels", "annotations", "ownerReferences")}}
     kept["objects"] = dict.fromkeys(_objects(cluster), True)
     flat = _flat(kept)
-    if cluster.shape.since_0_6:
-        flat = {path: value for path, value in flat.items() if not path.endswith(_RENDERED)}
     return {path: "(image)" if value in images else "(version)" if value == version else value
             for path, value in flat.items()}
 

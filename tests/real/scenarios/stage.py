@@ -26,7 +26,6 @@ class Stage(Enum):
     MAINTENANCE = auto()
     MANUAL = auto()
     EXPLORE = auto()
-    KUBEBAO = auto()
     FLEET = auto()
     CONFORMANCE = auto()
     CONFORMANCE_LONG = auto()
