@@ -11,7 +11,8 @@ REQUIRED = {
     "rolling and blue/green upgrades with the real operator, each with a kill and a pause": """
         operator-status-rolling operator-status-bluegreen operator-declared
         operator-bluegreen-promoted operator-bluegreen-stuck operator-sync-halt operator-doubts-*
-        drill-locked-member drill-locked-quorum drill-locked-too-old operator-rollback operator-bluegreen-claims
+        drill-locked-member drill-locked-quorum drill-locked-too-old
+        operator-rollback operator-bluegreen-claims operator-way-back
     """,
     "earlier operators": "previous-job-rolling-operator legacy-job-rolling-operator",
     "the stand-in for the operator": "killed-partition point-of-no-return bluegreen/bg-killed bg-rollback",

@@ -62,12 +62,12 @@ class Reader:
             dialogue.press(f"{self.root_token}\r")
         dialogue.finish()
 
-    def start(self, line: str) -> Dialogue:
-        """Start a command as a member of the page's group, and confirm its plan."""
+    def start(self, line: str, typing: str = "") -> Dialogue:
+        """Start a command as a member of the page's group, and confirm its plan with y, or by typing a word."""
         kubeconfig = self.ctx.stack.kubeconfig_for("upgrader", ("openbao-upgraders",))
         dialogue = self._terminal(line, KUBECONFIG=str(kubeconfig))
-        if dialogue.until("[y/N]"):
-            dialogue.press("y\r")
+        if dialogue.until(f"[type {typing} to accept]" if typing else "[y/N]"):
+            dialogue.press(f"{typing or 'y'}\r")
         return dialogue
 
     def run(self, block: str, expect: int = 0) -> str:

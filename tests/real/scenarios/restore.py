@@ -1,19 +1,22 @@
-"""Saving a snapshot, and restoring one by the printed steps."""
+"""Saving a snapshot, and restoring one by the manual's steps."""
 
+import subprocess
 from pathlib import Path
 
-from fixture import build, names
 from fixture.cluster import OpenBaoCluster
 from fixture.node import Node
-from fixture.operated import build_operated
-from fixture.waiting import until
+from fixture.operated import OperatedCluster, build_operated
+from stack import images
 from stack.operator import Operator
 from stack.scenarios_run import Context
 
-from .base import ON, Baoctl, Scenario, Stage, built, check, entry, upgrade, watched
+from .base import ON, Baoctl, Scenario, Stage, check, entry
 from .chart import run_on, token
 from .chart_case import Entry, pending
+from .dialogue import commands
 from .events import on
+from .operator_case import check_version, operated_cluster, writing
+from .page_reader import blocks, reading
 from .snapshots import FROM, TO, whole
 
 _SECRET = {"text": "written before the upgrade"}
@@ -31,72 +34,71 @@ def _serves(node: Node, allowed: str, denied: str) -> bool:
     return bool(secret.status == 200 and secret.data["data"] == _SECRET and refusal.status == 403)
 
 
-def _restore(older: OpenBaoCluster, file: Path, allowed: str, denied: str, as_user: tuple[str, ...] = ()) -> None:
-    # The standbys cache this policy, which the snapshot replaces with one that denies the read.
-    earlier = _reader(older, "read")
-    older.wait()
-    for node in older.nodes():
-        node.ask("GET", "kv/data/kept", token=earlier)
-
-    older.admin("POST", "sys/storage/raft/snapshot", file.read_bytes())
-    until(lambda: any(it.leads() and _serves(it, allowed, denied) for it in older.nodes()), 120, "the leader serves")
-    before = {node.uid for node in older.nodes()}
-    older.stack.kubectl("delete", "pod", "-n", older.namespace, *older.shape.pods(), "--wait=false", *as_user)
-
-    def all_serve() -> bool:
-        nodes = [node for node in older.nodes() if node.uid not in before]
-        return len(nodes) == 3 and all(node.ready and _serves(node, allowed, denied) for node in nodes)
-
-    until(all_serve, 120, "every server serves the restored data and policies", every=0.5)
-
-
-def restored(ctx: Context) -> Entry:
-    """After an irreversible upgrade, the printed steps lead to the old data on every server."""
-    cluster, _ = built(ctx, FROM, TO)
+def way_back(ctx: Context) -> Entry:
+    """After an irreversible upgrade, the manual's steps lead to the old data and to an operator that works."""
+    (restore,) = blocks("snapshots", "Restore a snapshot into a new cluster")
+    cluster = operated_cluster(ctx, FROM, TO)
     cluster.admin("POST", "kv/data/kept", {"data": _SECRET})
     allowed, denied = cluster.token(), _reader(cluster, "deny")
-    cluster.wait()
-    file = ctx.workdir / "before.snap"
-    with watched(ctx, cluster, TO) as beside:
-        run = upgrade(ctx, TO, "--snapshot", file).finish()
-    back = Baoctl(ctx, "upgrade", "rollback", *ON, "--yes").finish(expect=3)
-    save, restore = [step["command"]["args"] for step in back.result["error"]["nextSteps"] if "command" in step]
-    check(restore == ["operator", "raft", "snapshot", "restore", "FILE"], f"the restore is {restore}")
-    now = ctx.workdir / "now.snap"
-    saved = Baoctl(ctx, *(now if word == now.name else word for word in save)).finish()
-    check(not (wrong := whole(now, saved.result["snapshot"])), f"the snapshot of step 1: {wrong}")
+    with reading(ctx, cluster) as reader:
+        reader.administer(blocks("rolling", "With the operator")[0])
+        with writing(ctx, cluster) as beside:
+            reader.run(
+                f"baoctl upgrade rolling -n vault --to {TO} --as-operator --accept-one-way --snapshot prod.snap --yes"
+            )
+            check_version(cluster, TO)
+        cluster.admin("POST", "kv/data/kept", {"data": {"text": "written after the upgrade"}})
+        refusal = reader.run("baoctl upgrade rollback -n vault --as-operator", expect=3)
+        check("baoctl restore NEW" in refusal, f"the refusal does not print the way back: {refusal}")
+        reader.run("baoctl snapshot save now.snap -n vault")
 
-    older = build(ctx.stack, name="older", namespace="vault-older", version=FROM, seal=cluster)
-    try:
-        _restore(older, file, allowed, denied)
-    finally:
-        older.delete()
-    return entry(FROM, TO, [run, back, saved], beside)
+        restored = build_operated(ctx.stack, "restored", cluster.namespace, FROM, seal=cluster)
+        # The standbys cache this policy, which the snapshot replaces with one that denies the read.
+        earlier = _reader(restored, "read")
+        for node in restored.wait().nodes():
+            node.ask("GET", "kv/data/kept", token=earlier)
+        role = "baoctl rbac restored -n vault --for repair --as-operator --subject group:openbao-upgraders"
+        reader.administer(f"{role} | kubectl apply -f -")
+        printed = reader.start(restore, typing=restored.name).finish()
+        restored.use_token(allowed)
+        _paste_bao_commands(restored, printed, reader.folder)
+    check(all(_serves(node, allowed, denied) for node in restored.nodes()), "a server lacks the data or the policy")
+    check_version(restored, FROM)
+    return entry(FROM, FROM, [], beside, exit_code=0)
+
+
+def _paste_bao_commands(cluster: OperatedCluster, printed: str, folder: Path) -> None:
+    images.extract_bao(FROM, folder / "bao")
+    leader = cluster.node(cluster.leader_ordinal())
+    environment = {
+        "BAO_ADDR": f"https://{leader.address}:{leader.port}",
+        "BAO_TLS_SERVER_NAME": leader.host,
+        "BAO_CACERT_BYTES": cluster.ca,
+        "BAO_TOKEN": cluster.token(),
+        "HOME": str(folder),
+    }
+    writes = [it for it in commands(printed, "bao") if it[1] == "write"]
+    check(writes, f"the restore has printed no bao write: {printed}")
+    for _, *arguments in writes:
+        subprocess.run([folder / "bao", *arguments], env=environment, check=True, timeout=60)
 
 
 def beside_operator(ctx: Context) -> Entry:
-    """The real operator accepts a repair of its first pod, and the new cluster of the printed steps."""
-    cluster, _ = built(ctx, FROM, make=build_operated, namespace="vault-restored")
+    """The real operator accepts a repair of its first pod, and a restore in place."""
+    cluster = operated_cluster(ctx, FROM)
     if cluster.leader_ordinal() == 0:
         cluster.step_down()
     cluster.admin("POST", "kv/data/kept", {"data": _SECRET})
     allowed, denied = cluster.token(), _reader(cluster, "deny")
     file, on_cluster = ctx.workdir / "before.snap", (cluster.name, "-n", cluster.namespace)
-    commands = (
+    lines = (
         ("snapshot", "save", *on_cluster, file),
         ("repair", "member", *on_cluster, "prod-0", "--as-operator", "--yes"),
         ("restore", *on_cluster, file, "--as-operator", "--yes"),
     )
-    runs = [Baoctl(ctx, *words, environment=token(cluster), output="json").finish() for words in commands]
+    runs = [Baoctl(ctx, *words, environment=token(cluster), output="json").finish() for words in lines]
     cluster.wait(seconds=10)
     check(all(_serves(node, allowed, denied) for node in cluster.nodes()), "a server lacks the data")
-    until(lambda: cluster.status()["phase"] == "Running", 90, "the operator reports a running cluster")
-
-    older = build_operated(ctx.stack, "older", "vault-older", FROM, seal=cluster)
-    try:
-        _restore(older, file, allowed, denied, ("--as", names.OPERATOR_USER))
-    finally:
-        older.delete()
     return entry(FROM, FROM, runs)
 
 
@@ -129,11 +131,13 @@ def saved(ctx: Context) -> Entry:
 
 
 SCENARIOS = [
-    Scenario("restored", Stage.UNHEALTHY, "the printed restore steps, after an irreversible upgrade", restored),
+    Scenario(
+        "operator-way-back", Stage.OPERATOR, "the manual's way back from 2.7", way_back, operator=Operator.RELEASE
+    ),
     Scenario(
         "operator-restore",
         Stage.OPERATOR,
-        "repairs and those steps beside the operator",
+        "a repair, and a restore in place",
         beside_operator,
         operator=Operator.RELEASE,
     ),

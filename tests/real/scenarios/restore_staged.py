@@ -4,14 +4,14 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from fixture.operated import build_operated
 from fixture.slow_link import slow_link
 from fixture.waiting import until
 from stack.operator import Operator
 from stack.scenarios_run import Context
 
-from .base import Baoctl, Scenario, Stage, built, check, entry
+from .base import Baoctl, Scenario, Stage, check, entry
 from .chart_case import FROM, Entry, installed
+from .operator_case import operated_cluster
 from .printed_role import printed_role
 from .repair_case import Case
 
@@ -104,10 +104,10 @@ def disturbed(ctx: Context) -> Entry:
 
 def with_operator(ctx: Context) -> Entry:
     """The operator's pods have no BAO_CACERT."""
-    case = Case(ctx, built(ctx, FROM, make=build_operated)[0], flags=("--as-operator",))
+    case = Case(ctx, operated_cluster(ctx, FROM), flags=("--as-operator",))
     file, denied = _prepare(case)
     with (
-        printed_role(ctx, "--for", "restore", "--as-operator") as role,
+        printed_role(ctx, "--for", "restore", "--as-operator", namespace=ctx.name) as role,
         slow_link(ctx.stack, role, 20, _MEGABITS) as (_, case.kubeconfig),
     ):
         _start(case, file).finish(seconds=600)
