@@ -121,7 +121,8 @@ def _restless(before, colours, shape, gone):
     configs = {f"{cluster.name}-config": rendered, coloured.config_map(shape): rendered,
                f"{cluster.name}-config-init": config.self_init(shape)}
     stored = {item["metadata"]["name"]: item["data"].get("config.hcl") for item in colours.list("configmaps")
-              if item["metadata"]["name"].startswith(f"{cluster.name}-config")}
+              if item["metadata"]["name"].startswith(f"{cluster.name}-config")
+              and item["metadata"]["name"] != f"{cluster.name}-config-read"}
     nodes = cluster.nodes()
     read_set, readers = colours.readers()
     servers = cluster.object("statefulsets", shape.set_name) or {"spec": {}, "status": {}}
