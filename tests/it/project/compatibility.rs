@@ -27,7 +27,7 @@ use crate::{
 };
 
 /// The release whose commands, check ids, exit codes and schemas are recorded. It has all earlier ones.
-const INTERFACES: &str = "6d7c0f8";
+const INTERFACES: &str = "12fa54d";
 /// The oldest and the newest release with a recorded fleet.
 const FLEET_RELEASES: [&str; 2] = ["a8f8254", "6d7c0f8"];
 
@@ -188,8 +188,7 @@ fn schemas(name: &str) -> [Value; 2] {
 fn assert_schema_kept(name: &str, sample: &str) {
     let [released, now] = schemas(name).map(|schema| promises(&schema, &schema, ""));
     assert!(released.contains(sample), "{sample}");
-    let released = released.iter().filter(|it| !it.contains(".standing"));
-    assert_kept(name, released.map(String::as_str), &now);
+    assert_kept(name, released.iter().map(String::as_str), &now);
 }
 
 #[test]
@@ -209,29 +208,11 @@ fn fleet_event_fields_are_kept() {
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field (as ".name") if a release can safely ignore it, or if every
     // record that has it is written with a higher `v`.
-    // Without `defaultRepository`, a release writes the target's image to the spec.
-    // Without `configWrittenAt`, it checks the configuration again when it resumes, as it always does.
-    const IGNORED_BY_ALL: [&str; 2] = [".defaultRepository", ".target.configWrittenAt"];
-    // Releases store these, although their schemas lack them.
-    const STORED: [&str; 8] = [
-        ".blueGreen.earlierClaims",
-        ".cures",
-        ".failedMounts",
-        ".hasStoppedEarly",
-        ".lastHalt",
-        ".restartsForConfig",
-        ".snapshot.version",
-        ".usesStepDownJob",
-    ];
+    const IGNORED_BY_ALL: [&str; 0] = [];
     let [released, now] =
         schemas("event").map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
     assert!(now.contains(r#".target.image is "string""#));
-    let is_reviewed = |line: &&String| {
-        IGNORED_BY_ALL
-            .iter()
-            .chain(&STORED)
-            .any(|field| line.starts_with(field))
-    };
+    let is_reviewed = |line: &&String| IGNORED_BY_ALL.iter().any(|field| line.starts_with(field));
     let added: Vec<_> = now
         .difference(&released)
         .filter(|line| !is_reviewed(line))

@@ -1,7 +1,7 @@
 //! Whole upgrades with the run records and the Role of released versions. The other
 //! compatibility tests are in `tests/it/project/compatibility.rs`.
 
-use std::{env, fs, path::Path, time::Duration};
+use std::{collections::BTreeMap, env, fs, path::Path, time::Duration};
 
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -18,7 +18,7 @@ use crate::{
         exit_code::ExitCode,
         repair::Repair,
         rights::{Role, Rule},
-        run::record::RunRecord,
+        run::{history::History, record::RunRecord},
     },
     sim::{
         executor::Ended,
@@ -104,6 +104,7 @@ fn run_records_from_the_latest_releases_parse_without_loss_and_resume_successful
         assert_record_resumes(&format!("6d7c0f8/records/{kind}"), "");
     }
     assert_record_resumes("a4db724/records/operator-halted", "");
+    assert_record_resumes("12fa54d/records/config-written-at", "");
 }
 
 #[test]
@@ -166,6 +167,33 @@ fn a_released_run_for_the_configuration_restarts_only_one_server_after_a_revert(
     assert_eq!(cluster.replaced_since(&before), 1);
 }
 
+fn without_spec_image(scenario: &str) -> Cluster {
+    let cluster = Cluster::new(scenario);
+    cluster.world.lock().unset_spec_image(&cluster.scenario);
+    cluster.wait(Duration::from_secs(10));
+    cluster
+}
+
+#[test]
+fn a_released_run_with_a_default_repository_leaves_spec_image_unset() {
+    let case: Interrupted = released("12fa54d/records/default-repository");
+    assert!(case.read_whole().default_repository.is_some());
+    let mut cluster = without_spec_image(&case.scenario).interrupt(&case);
+    cluster.assert_resumes("");
+    assert_eq!(cluster.discovered().spec.image, None);
+}
+
+#[test]
+fn a_released_history_opens_whole() {
+    let text = fs::read_to_string(format!("{RELEASED}/12fa54d/history-lease.json"));
+    let lease: Value = text.expect("a Lease").parse().expect("JSON");
+    let stored = BTreeMap::deserialize(&lease["metadata"]["annotations"]).expect("annotations");
+    let history = History::of(&stored);
+    let entries = stored.values().map(|it| it.parse::<Value>().expect("JSON"));
+    assert_eq!(json!(history.runs), entries.collect::<Value>());
+    assert_eq!(history.runs[0].attempts.len(), 2);
+}
+
 /// A server has restarted into a tag that crashes, and the next commit has corrected that.
 fn corrected(scenario: &str) -> Cluster {
     let cluster = Cluster::new(scenario);
@@ -209,7 +237,9 @@ fn includes(outer: &Value, inner: &Value) -> bool {
 #[test]
 fn repair_records_in_formats_4_and_5_parse_without_loss_and_keep_their_format() {
     let list = |release| fs::read_dir(format!("{RELEASED}/{release}/repairs")).expect(release);
-    let releases = ["ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8"];
+    let releases = [
+        "ba97117", "651894f", "9ce86bd", "074166e", "6d7c0f8", "12fa54d",
+    ];
     for file in releases.into_iter().flat_map(list) {
         let path = file.expect("a file").path();
         let name = &path.display().to_string();
