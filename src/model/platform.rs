@@ -155,6 +155,19 @@ pub enum Migration {
     NotRuledOut(ApiGroup),
 }
 
+/// How well baoctl knows an operator.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Support {
+    /// Nothing shows a release after [`OperatorProfile::NEWEST_TESTED`].
+    #[default]
+    Known,
+    /// The operator has this later major and minor version, but shows no other protocol.
+    Untested(u64, u64),
+    /// The operator keeps state that baoctl's writes would contradict (P50).
+    UnknownProtocol,
+}
+
 /// The operator that manages a cluster, discovered from the cluster's objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -165,10 +178,15 @@ pub struct OperatorProfile {
     pub generation: OperatorGeneration,
     /// Set if the cluster is, or may be, moving between API groups. It must not be changed then.
     pub migration: Option<Migration>,
+    /// Whether baoctl can work beside this operator.
+    #[serde(default)]
+    pub support: Support,
 }
 
 /// The P numbers refer to `docs/facts/operator.md`.
 impl OperatorProfile {
+    /// The major and minor version of the newest operator that the tests run beside.
+    pub(crate) const NEWEST_TESTED: (u64, u64) = (0, 7);
     /// The field manager of everything that the operator creates.
     pub(crate) const MANAGER: &'static str = "openbao-operator";
     /// The field manager of the upgrade progress.

@@ -14,7 +14,11 @@ use super::{
 };
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
-    decide::{operator::migration, planning::permissions::Access, preflight::Intent},
+    decide::{
+        operator::{migration, protocol},
+        planning::permissions::Access,
+        preflight::Intent,
+    },
     engine::{self, WithDeadlines, examine::Examiner},
     error::Error,
     input,
@@ -475,7 +479,16 @@ impl<T, C> Session<T, C> {
 }
 
 pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
-    migration::obstacle(cluster).map_or(Ok(()), |(message, steps)| {
+    refuse(migration::obstacle(cluster))
+}
+
+/// Fails if baoctl must not change the objects of the cluster's operator.
+pub(crate) fn refuse_unknown_protocol(cluster: &Cluster) -> Result<(), Error> {
+    refuse(protocol::obstacle(cluster))
+}
+
+fn refuse(obstacle: Option<(String, Vec<NextStep>)>) -> Result<(), Error> {
+    obstacle.map_or(Ok(()), |(message, steps)| {
         let error = Error::new(ExitCode::PreflightFailed, message).steps(steps);
         Err(error.steps([NextStep::unchanged("")]))
     })

@@ -23,7 +23,10 @@ use super::{
 };
 use crate::{
     cli::{PauseArgs, target::TargetArgs},
-    decide::run_choice::{Goal, pause_to_end, refuse_doubtful_spec, refuse_to_unpause},
+    decide::{
+        operator::protocol,
+        run_choice::{Goal, pause_to_end, refuse_doubtful_spec, refuse_to_unpause},
+    },
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
@@ -235,7 +238,8 @@ pub(super) async fn end_lone_pause(
         return Ok(None);
     };
     let cluster = kubernetes.cluster_to_change().await?;
-    if !matches!(cluster.run, Fact::Known(None)) || cluster.status.upgrade.is_some() {
+    let may_take_over = cluster.status.upgrade.is_some() && !protocol::is_unknown(&cluster);
+    if !matches!(cluster.run, Fact::Known(None)) || may_take_over {
         return Ok(None);
     }
     match pause_to_end(&cluster, &kubernetes.user().await?, by_name)? {

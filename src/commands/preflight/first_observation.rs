@@ -8,7 +8,7 @@ use crate::{
     commands::{
         connect::{
             first_reads::{PATIENCE, PAUSE},
-            session::Session,
+            session::{Session, refuse_unknown_protocol},
         },
         process::run_id::run_id,
     },
@@ -40,6 +40,7 @@ impl FirstObservation {
         session: &Session<T, C>,
         nonce: &str,
     ) -> Result<Self, Error> {
+        refuse_unknown_protocol(&session.cluster)?;
         let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
         let observed = async {

@@ -22,7 +22,7 @@ use super::{
     connect::{
         Tls, Use,
         first_reads::FirstReads,
-        session::{KubeSession, Session},
+        session::{KubeSession, Session, refuse_unknown_protocol},
     },
     files,
     output::suggestions::Suggestions,
@@ -114,6 +114,7 @@ pub(super) async fn run(
     let reads = FirstReads::patient(target.request_timeout);
     let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
+    refuse_unknown_protocol(&cluster)?;
     if arguments.yes {
         kubernetes.forgo_questions();
     }

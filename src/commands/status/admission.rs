@@ -10,11 +10,14 @@ use crate::{
         output::{screen::machine, suggestions::Suggestions},
         request::Request,
     },
-    decide::run_choice::{
-        Beginning,
-        admission::{Obstacle, obstacle, required_flags},
-        declared,
-        work::Facts,
+    decide::{
+        operator::protocol,
+        run_choice::{
+            Beginning,
+            admission::{Obstacle, obstacle, required_flags},
+            declared,
+            work::Facts,
+        },
     },
     engine, k8s,
     model::{
@@ -212,9 +215,12 @@ impl Admission<'_> {
         }
     }
 
-    /// Returns `None` for a repair, whose rules the assessment has applied, and for a command with
+    /// Returns `None` for a repair, whose other rules the assessment has applied, and for a command with
     /// a placeholder in place of its version.
     fn obstacle(&self, command: &Command) -> Option<Obstacle> {
+        if let Some((_, instead)) = protocol::obstacle(self.facts.beginning.cluster) {
+            return Some(Obstacle::Direction(instead));
+        }
         let words = [&command.program].into_iter().chain(&command.args);
         let words: Vec<OsString> = words.map(Into::into).collect();
         if !typed::accepts(command, "--end-pause") {

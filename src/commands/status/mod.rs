@@ -33,7 +33,7 @@ use crate::{
             pending::{changed_key, restart_anyway},
             storage_advice, storage_type, versions,
         },
-        operator::{migration, safe_to_unpause::replaced_by_unpausing},
+        operator::{migration, protocol, safe_to_unpause::replaced_by_unpausing},
         repair::to_end,
         run_choice::admission::required_flags,
         stuck_upgrade::{self, Recovery},
@@ -193,6 +193,7 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
         } else if status.exit_code == ExitCode::Ok
             && !has_problem
             && assessment.last_result.is_none()
+            && !protocol::is_unknown(&session.cluster)
         {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
@@ -205,13 +206,7 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
 async fn end_of_pause<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> NextStep {
     let cluster = &session.cluster;
     if cluster.pause_requested.is_none() {
-        let unpause = Command::kubectl(&cluster.reference.namespace, "patch openbaocluster")
-            .arg(&cluster.reference.name)
-            .merge_patch(&serde_json::json!({ "spec": { "paused": false } }));
-        return NextStep::run(
-            "To unpause the operator, which then applies the spec without baoctl's checks",
-            unpause,
-        );
+        return protocol::unpause(cluster);
     }
     let user = session.kubernetes.user().await.unwrap_or_default();
     let resume = Command::baoctl("resume", &cluster.reference);
@@ -382,6 +377,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         assessment.notes.push(note);
         assessment.before_restart = Some(trial);
     }
+    let unknown_protocol = protocol::obstacle(&session.cluster);
+    assessment.notes.extend(unknown_protocol.map(|it| it.0));
     let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);
     status.next_steps.extend(leftovers);
     report_login(&mut status, session, &observed);

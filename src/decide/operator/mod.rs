@@ -5,6 +5,7 @@ pub mod hand_over;
 pub(crate) mod migration;
 pub mod operation_lock;
 pub(crate) mod pinned_target;
+pub(crate) mod protocol;
 pub mod published_progress;
 pub(crate) mod rendering;
 pub(crate) mod restore_lock;

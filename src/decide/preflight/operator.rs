@@ -1,6 +1,6 @@
 //! Checks of what the operator does before, during and after the run.
 
-use super::{Preflight, refused_template};
+use super::{Preflight, doubt, refused_template};
 use crate::{
     decide::operator::{
         migration,
@@ -13,6 +13,7 @@ use crate::{
             finding::{Finding, Verdict},
         },
         cluster::{Cluster, ImageFailurePolicy},
+        platform::{OperatorProfile, Support},
         run::{intent::DriverChange, run_kind::RunKind},
     },
 };
@@ -25,6 +26,21 @@ pub(super) fn no_migration(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
         Some((message, steps)) => Finding::fail(migration::CHECK, message).steps(steps),
         None => Finding::pass(migration::CHECK, cluster.operator.group.name()),
     }
+}
+
+pub(super) fn release(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    const ID: CheckId = CheckId::OperatorRelease;
+    let (major, minor) = OperatorProfile::NEWEST_TESTED;
+    let tested = format!("{major}.{minor}");
+    let Support::Untested(major, minor) = cluster.operator.support else {
+        return Finding::pass(ID, format!("nothing shows a release after {tested}"));
+    };
+    let message = format!(
+        "the init image shows operator {major}.{minor}, but this baoctl is tested only up to \
+         {tested}. A later operator may not accept the result of the run"
+    );
+    let warning = Finding::warn(ID, message).remedy("Use a newer baoctl, if there is one");
+    doubt::raise(preflight, warning)
 }
 
 fn is_waived(preflight: &Preflight<'_>) -> bool {

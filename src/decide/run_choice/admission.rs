@@ -22,7 +22,7 @@ use crate::{
 /// Why a command would be refused. Each variant has the steps that work instead.
 #[derive(Debug)]
 pub(crate) enum Obstacle {
-    /// The command has a version that the cluster cannot return to.
+    /// No earlier step helps. For example, the command has a version that the cluster cannot return to.
     Direction(Vec<NextStep>),
     /// Any other refusal. A step before the command may remove its cause.
     State(Vec<NextStep>),

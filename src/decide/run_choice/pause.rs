@@ -6,10 +6,15 @@ use super::{
     upgrade_subcommand,
 };
 use crate::{
-    decide::facts::versions::is_reversible,
+    decide::{facts::versions::is_reversible, operator::protocol},
     model::{
-        advice::command::Command, check::CheckId, cluster::Cluster,
-        config::pending_spec::PendingSpec, image, run::pause::PauseRequest, version::Version,
+        advice::{command::Command, next_step::NextStep},
+        check::CheckId,
+        cluster::Cluster,
+        config::pending_spec::PendingSpec,
+        image,
+        run::pause::PauseRequest,
+        version::Version,
         version_data::VersionData,
     },
 };
@@ -77,14 +82,18 @@ pub(crate) fn refuse_to_unpause(cluster: &Cluster, templates: &[String]) -> Resu
         Some(image) if has_version => image,
         _ => &spec.version,
     };
+    let steps = match protocol::obstacle(cluster) {
+        Some((_, instead)) => instead,
+        None => vec![NextStep::run(
+            "To upgrade with baoctl, which also ends the pause",
+            declared_upgrade(cluster),
+        )],
+    };
     Err(Refusal::new(format!(
         "cannot end the pause: the spec declares {target}, and the operator would upgrade to it \
          without baoctl's checks, your consent or a snapshot. The operator is still paused"
     ))
-    .run(
-        "To upgrade with baoctl, which also ends the pause",
-        declared_upgrade(cluster),
-    )
+    .steps(steps)
     .hint("Or revert spec.version and spec.image, and run this command again"))
 }
 

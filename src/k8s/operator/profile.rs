@@ -1,12 +1,13 @@
 //! Discovers the API group and capabilities (the profile) of the operator that manages a cluster.
-//! They are inferred from the fields and annotations that the operator wrote, never from a version
-//! string.
+//! They are inferred from the fields and annotations that the operator wrote. A version string only
+//! raises a doubt.
 
 use std::rc::Rc;
 
 use futures::future::join_all;
 use k8s_openapi::{api::apps::v1::StatefulSet, apimachinery::pkg::apis::meta::v1::OwnerReference};
 use kube::{Client, ResourceExt as _, core::DynamicObject};
+use serde_json::Value;
 
 use crate::{
     k8s::{
@@ -15,7 +16,11 @@ use crate::{
         names::{self, RENDERED_IMAGE, TEMPLATE_HASH},
         workload::statefulsets,
     },
-    model::platform::{ApiGroup, Migration, OperatorGeneration, OperatorProfile},
+    model::{
+        image,
+        platform::{ApiGroup, Migration, OperatorGeneration, OperatorProfile, Support},
+        version::Version,
+    },
     ports::{Clock, PortError},
 };
 
@@ -148,7 +153,41 @@ pub(crate) fn of_object(object: &DynamicObject) -> OperatorProfile {
         group,
         generation: generation(group, Some(object), &[]),
         migration: None,
+        support: support(Some(object), &[]),
     }
+}
+
+fn support(object: Option<&DynamicObject>, sets: &[Rc<StatefulSet>]) -> Support {
+    if object.is_some_and(|it| has_later_protocol(&it.data["status"])) {
+        return Support::UnknownProtocol;
+    }
+    match sets.iter().filter_map(|it| rendering_release(it)).max() {
+        Some((major, minor)) if (major, minor) > OperatorProfile::NEWEST_TESTED => {
+            Support::Untested(major, minor)
+        }
+        _ => Support::Known,
+    }
+}
+
+/// Whether the operator after 0.7 has written the status (P50). If it was installed during a pause, it has
+/// written only its conditions. An earlier operator keeps those, but does not renew them.
+fn has_later_protocol(status: &Value) -> bool {
+    let seen_by = |kind: &str| {
+        let mut conditions = status["conditions"].as_array()?.iter();
+        conditions.find(|it| it["type"] == kind)?["observedGeneration"].as_i64()
+    };
+    let fields = ["controllerState", "voters", "lastUpgrade"];
+    fields.iter().any(|it| !status[it].is_null())
+        || seen_by("VoterTemplateCurrent").is_some_and(|it| Some(it) >= seen_by("Available"))
+}
+
+/// The major and minor version of the operator that rendered a StatefulSet. Its init image has that tag.
+fn rendering_release(set: &StatefulSet) -> Option<(u64, u64)> {
+    let pod = set.spec.as_ref()?.template.spec.as_ref()?;
+    let containers = pod.init_containers.iter().flatten();
+    let mut images = containers.filter_map(|it| it.image.as_deref());
+    let own = images.find(|it| image::repository(it).ends_with("/openbao-init"))?;
+    Some(image::tag(own)?.parse::<Version>().ok()?.line())
 }
 
 fn generation(
@@ -208,12 +247,13 @@ fn choose(
         group,
         generation: generation(group, object, sets),
         migration: object.and(migration),
+        support: support(object, sets),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use serde_json::json;
 
     use super::*;
     use ApiGroup::{KubeBao, OpenBao};
@@ -262,6 +302,42 @@ mod tests {
             let sets = owner.map_or_default(|group| set(group, &none));
             let profile = choose(&[(OpenBao, old), (KubeBao, new)], &sets, wanted);
             assert_eq!((profile.group, profile.migration), expected, "case {at}");
+        }
+    }
+
+    #[test]
+    fn a_later_protocol_shows_in_the_status_even_during_a_pause() {
+        let condition = |kind, seen| json!({ "type": kind, "observedGeneration": seen });
+        let conditions = |seen| {
+            let all = [
+                condition("Available", 4),
+                condition("VoterTemplateCurrent", seen),
+            ];
+            json!({ "conditions": all })
+        };
+        assert!(has_later_protocol(&json!({ "controllerState": {} })));
+        assert!(has_later_protocol(&conditions(4)));
+        assert!(!has_later_protocol(&conditions(3)));
+        assert!(!has_later_protocol(&Value::Null));
+    }
+
+    #[test]
+    fn only_the_operators_init_image_shows_an_untested_release() {
+        for (image, expected) in [
+            ("mirror/kubebao/openbao-init:0.8.1", Support::Untested(0, 8)),
+            (
+                "mirror/openbao-init:1.0.0@sha256:00",
+                Support::Untested(1, 0),
+            ),
+            ("mirror/kubebao/openbao-init:0.7.9", Support::Known),
+            ("mirror/kubebao/openbao-init:edge", Support::Known),
+            ("busybox:1.37.0", Support::Known),
+        ] {
+            let pod =
+                json!({ "containers": [], "initContainers": [{ "name": "a", "image": image }] });
+            let set = json!({ "spec": { "selector": {}, "template": { "spec": pod } } });
+            let set = Rc::new(serde_json::from_value(set).expect("a StatefulSet"));
+            assert_eq!(support(None, &[set]), expected, "{image}");
         }
     }
 

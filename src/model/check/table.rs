@@ -114,6 +114,9 @@ checks! {
         check("the cluster is not migrating between API groups")
         .only(Operator).when(Unhealthy).waivable(Never);
 
+    OperatorRelease "operator.release" OfCluster(operator::release),
+        check("baoctl is tested beside the operator's minor version")
+        .only(Operator);
     OperatorTemplate "operator.template" OfCluster(operator::template),
         check("the operator starts no rollout of its own after the run")
         .only(Operator);
