@@ -402,15 +402,13 @@ fn operator_problems(cluster: &Cluster, stage: Stage) -> Vec<String> {
         problems.push("the operator waits because spec.upgrade.blueGreen.autoPromote is false");
     }
     let upgrade = status.upgrade.as_ref();
+    let last_error = status.admin_ops_error.as_ref().map(ToString::to_string);
     let reported = [
         (
             "the operator reports",
             upgrade.and_then(|it| it.failure_message.as_ref()),
         ),
-        (
-            "the operator's last error is",
-            status.admin_ops_error.as_ref(),
-        ),
+        ("the operator's last error is", last_error.as_ref()),
         (
             "the operator's last failed Job is",
             colours.and_then(|it| it.last_job_failure.as_ref()),

@@ -402,6 +402,9 @@ problems! {
     VoterWithoutPod "voter-without-pod" Error true,
         "Raft lists a voter that matches no pod. It counts towards the quorum.",
         "Remove the voter from Raft.";
+    OperatorFailing "operator-failing" Error true,
+        "The operator reports an error that keeps it from applying the OpenBaoCluster's spec.",
+        "Correct the cause that the operator's error names, usually in the spec.";
     CertificateExpiring "certificate-expiring" Warning false,
         "A server presents a TLS certificate that has less than a tenth of its lifetime left, and less than seven days.",
         "Renew the certificate, then [reload it](#reload-a-certificate) or restart the servers.";

@@ -1,5 +1,7 @@
 //! The parts of the `OpenBaoCluster` resource that an upgrade needs.
 
+use std::fmt;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -274,10 +276,10 @@ pub struct ClusterStatus {
     pub blue_green: Option<BlueGreenStatus>,
     /// `status.acceptedUpgradeStrategy`.
     pub accepted_strategy: Option<String>,
-    /// `status.adminOps.lastError`, as `reason: message`.
-    pub admin_ops_error: Option<String>,
-    /// `status.workload.lastError`, as `reason: message`.
-    pub workload_error: Option<String>,
+    /// `status.adminOps.lastError`.
+    pub admin_ops_error: Option<ControllerError>,
+    /// `status.workload.lastError`.
+    pub workload_error: Option<ControllerError>,
     /// `status.conditions`.
     pub conditions: Vec<Condition>,
 }
@@ -295,6 +297,26 @@ impl ClusterStatus {
         self.conditions
             .iter()
             .find(|condition| condition.kind == kind)
+    }
+}
+
+/// The error with which one of the operator's controllers has ended its last reconciliation.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ControllerError {
+    /// A machine-readable reason, or [`Self::UNNAMED`].
+    pub reason: String,
+    /// A human-readable explanation.
+    pub message: String,
+}
+
+impl ControllerError {
+    /// The reason of an error that the operator has not classified, such as a timeout.
+    pub(crate) const UNNAMED: &'static str = "Error";
+}
+
+impl fmt::Display for ControllerError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.reason, self.message)
     }
 }
 

@@ -255,6 +255,12 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
+    /// Returns true if the operator validates the version and the image before it renders anything, and
+    /// clears `status.workload.lastError` once it succeeds (P37, P51).
+    pub(crate) fn validates_target(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
     /// Returns true if the operator gives green's configuration a longer election timeout (P34).
     pub(crate) fn delays_green_elections(self) -> bool {
         !self.is_since(OperatorGeneration::RecordsTemplate)

@@ -2,6 +2,7 @@
 
 use crate::{
     commands::connect::session::KubeSession,
+    decide::operator::reconciliation,
     k8s,
     model::cluster::Cluster,
     ports::{Clock, within},
@@ -20,8 +21,8 @@ pub(super) async fn why_stopped<C: Clock>(
     if let Ok(stopped) = within(&kubernetes.clock, kubernetes.request_timeout, read).await {
         return stopped.map(|it| format!("no operator runs: Deployment {it} has no Ready pod"));
     }
-    let seen = cluster.status.condition("Available")?.observed_generation?;
-    (seen < cluster.generation).then(|| {
+    cluster.status.condition("Available")?;
+    (!reconciliation::has_seen(cluster, cluster.generation)).then(|| {
         "the operator has not processed the latest change to the spec. If that lasts, check that \
          it runs"
             .to_owned()

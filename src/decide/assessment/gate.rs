@@ -10,7 +10,7 @@ pub(crate) enum Gate {
     /// New values can end the problem, so it stops a change of the version, and a change that the
     /// affected pods already have.
     StopsNewVersion,
-    /// The new pods can end the problem, and the run tests each of them for it.
+    /// The run can end the problem, and tests that it has.
     StopsFleet,
     /// The state can be intended. Its check decides whether this run can work with it.
     Passes,
@@ -66,6 +66,7 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [CheckId]) {
         P::Restarting => (StopsNewVersion, &[CheckId::WorkloadReplicasReady]),
         P::NoEndpoint => (StopsNewVersion, &[CheckId::ServiceSelectors]),
         P::CannotLead => (StopsFleet, &[CheckId::BaoStandbyReads]),
+        P::OperatorFailing => (StopsFleet, &[CheckId::OperatorReconciled]),
         P::CertificateExpiring => (Passes, &[CheckId::BaoTls]),
         P::PendingIrreversible => (Passes, &[CheckId::VersionOneWayPair]),
         P::NonVoter => (Passes, &[CheckId::RaftVotersArePods]),

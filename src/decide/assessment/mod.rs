@@ -9,6 +9,7 @@ mod drain;
 mod gate;
 mod infrastructure;
 mod no_leader;
+mod operator;
 mod pending_change;
 mod placement;
 mod repair;
@@ -31,6 +32,7 @@ pub(crate) use self::{
     clusters::{ways_to_keep, without},
     gate::{Gate, gate},
     no_leader::is_lost,
+    operator::operator_failing,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, take_over_rollout},
     runner::runner_problem,
@@ -114,6 +116,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     problems.extend(fault.or_else(|| template::irreversible(own).filter(|_| keeps_storage)));
     problems.extend(template::downgrade(own, evidence));
     problems.extend(context.expiring_certificate());
+    problems.extend(operator::problems(own));
     problems.extend(seal::pending_change(context));
     restarts::add_problems(context, &health, &mut problems);
     let mut assessment = Assessment {

@@ -7,6 +7,7 @@ pub mod operation_lock;
 pub(crate) mod pinned_target;
 pub(crate) mod protocol;
 pub mod published_progress;
+pub(crate) mod reconciliation;
 pub(crate) mod rendering;
 pub(crate) mod restore_lock;
 pub mod rollout_hold;

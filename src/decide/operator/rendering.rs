@@ -260,6 +260,10 @@ pub(crate) fn pause_again(world: &World<'_>) -> Option<Action> {
 
 fn awaited(cluster: &Cluster) -> Decision {
     Decision::wait(Blocker::AwaitingTemplate {
-        error: cluster.status.workload_error.clone(),
+        error: cluster
+            .status
+            .workload_error
+            .as_ref()
+            .map(ToString::to_string),
     })
 }

@@ -2,10 +2,14 @@
 
 use super::{Preflight, doubt, refused_template};
 use crate::{
-    decide::operator::{
-        migration,
-        operation_lock::paused_before,
-        rendering::{self, CHECK},
+    decide::{
+        assessment::operator_failing,
+        operator::{
+            migration,
+            operation_lock::paused_before,
+            reconciliation,
+            rendering::{self, CHECK},
+        },
     },
     model::{
         check::{
@@ -40,6 +44,25 @@ pub(super) fn release(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
          {tested}. A later operator may not accept the result of the run"
     );
     let warning = Finding::warn(ID, message).remedy("Use a newer baoctl, if there is one");
+    doubt::raise(preflight, warning)
+}
+
+pub(super) fn reconciled(preflight: &Preflight<'_>) -> Finding {
+    const ID: CheckId = CheckId::OperatorReconciled;
+    let observed = &preflight.survey.observed;
+    let error = reconciliation::stopping_error(observed);
+    let Some(error) = error.filter(|it| !reconciliation::may_end_with_run(it)) else {
+        return Finding::pass(ID, "none");
+    };
+    let problem = operator_failing(error);
+    let warning = Finding::warn(ID, problem.message).steps(problem.next_steps);
+    // A paused operator keeps its error after the spec is corrected, and an unfinished run must end.
+    if reconciliation::unpaused(observed).is_none()
+        || preflight.resuming
+        || preflight.intent.take_over
+    {
+        return warning;
+    }
     doubt::raise(preflight, warning)
 }
 

@@ -17,8 +17,8 @@ use crate::{
     },
     model::{
         cluster::{
-            Backup, Cluster, ClusterSpec, ClusterStatus, Condition, ImageFailurePolicy,
-            OperationLock, OwnershipMarks, UpgradeStatus,
+            Backup, Cluster, ClusterSpec, ClusterStatus, Condition, ControllerError,
+            ImageFailurePolicy, OperationLock, OwnershipMarks, UpgradeStatus,
         },
         fact::Fact,
         names::{ClusterRef, ResourceVersion},
@@ -196,14 +196,15 @@ fn condition_of(condition: &Value) -> Option<Condition> {
     })
 }
 
-fn last_error(status: &Value, plane: &str) -> Option<String> {
+fn last_error(status: &Value, plane: &str) -> Option<ControllerError> {
     let error = status.get(plane)?.get("lastError")?;
     if !error.is_object() {
         return None;
     }
-    let reason = raw(error, "/reason").unwrap_or("Error");
-    let message = raw(error, "/message").unwrap_or_default();
-    Some(clean(&format!("{reason}: {message}")))
+    Some(ControllerError {
+        reason: clean(raw(error, "/reason").unwrap_or(ControllerError::UNNAMED)),
+        message: raw(error, "/message").map_or_default(clean),
+    })
 }
 
 /// Parses a pause request. An unreadable request is still honoured, because stopping is safe.

@@ -117,6 +117,9 @@ checks! {
     OperatorRelease "operator.release" OfCluster(operator::release),
         check("baoctl is tested beside the operator's minor version")
         .only(Operator);
+    OperatorReconciled "operator.reconciled" Any(operator::reconciled),
+        check("the operator reports no error that would outlast the run")
+        .only(Operator);
     OperatorTemplate "operator.template" OfCluster(operator::template),
         check("the operator starts no rollout of its own after the run")
         .only(Operator);

@@ -108,9 +108,22 @@ fn obstacle(shape: &Shape, resource: &Value) -> Option<(&'static str, String)> {
         return Some(("UpgradeVersionIncompatible", message));
     }
     let spec = &resource["spec"];
+    if let Some(message) = tag_mismatch(spec).filter(|_| shape.profile().since_0_4) {
+        return Some(("ImageVersionMismatch", message));
+    }
     let is_blocked = rendering::verification(spec) == Some(false)
         && spec["imageVerification"]["failurePolicy"] != "Warn";
     is_blocked.then(|| ("ImageVerificationFailed", "no signature matches".to_owned()))
+}
+
+/// Describes an image without a digest whose tag is another version than the spec's, by any suffix (P51).
+fn tag_mismatch(spec: &Value) -> Option<String> {
+    let image = spec["image"].as_str().filter(|it| !it.contains('@'))?;
+    let (_, tag) = image.rsplit_once(':')?;
+    let version = spec["version"].as_str()?;
+    let parse = |text: &str| semver::Version::parse(text.trim_start_matches('v')).ok();
+    (parse(tag)? != parse(version)?)
+        .then(|| format!("spec.image tag {tag:?} does not match spec.version {version:?}"))
 }
 
 /// The StatefulSet of the voters or of the read replicas, as rendered from the spec.

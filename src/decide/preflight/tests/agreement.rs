@@ -79,6 +79,8 @@ fn every_problem_reaches_every_command_except_as_listed() {
             ("cannot-lead", "upgrade"),
             ("cannot-lead", "new values"),
             ("withheld", "wait"),
+            ("operator-failing", "upgrade"),
+            ("operator-failing", "new values"),
         ]
     );
 }

@@ -46,7 +46,8 @@ fn the_configuration_changes_at_2_7_unless_tls_is_off_or_uses_acme() {
         let hash =
             |bench: &mut Bench| bench.set()["spec"]["template"]["metadata"]["annotations"].take();
         let before = hash(&mut bench);
-        bench.spec(&json!({ "version": version, "tls": tls }));
+        let image = format!("docker.io/openbao/openbao:{version}");
+        bench.spec(&json!({ "version": version, "image": image, "tls": tls }));
         bench.wait(2);
         assert_eq!(bench.annotation("cluster-generation"), "2");
         assert_eq!(hash(&mut bench) != before, changes, "{version} {tls}");
