@@ -13,3 +13,4 @@ pub(crate) mod restore_lock;
 pub mod rollout_hold;
 pub mod safe_to_unpause;
 pub(crate) mod shown_phase;
+pub(crate) mod target_spelling;
