@@ -1,5 +1,6 @@
 //! Parses the command line, runs the command and reports its result.
 
+mod acceptance;
 pub mod completions;
 mod connect;
 mod files;

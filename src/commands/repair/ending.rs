@@ -4,11 +4,12 @@ use super::invocation::{Ending, Invocation};
 use crate::{
     bao::RepairTransport,
     cli::typed::Typed,
+    commands::acceptance,
     decide::repair::{
         View, after_cancellation, after_migration, after_success, check_same_source, continues,
         remaining_problems, report, restart_read_replicas, to_continue,
     },
-    engine::repair::Failure,
+    engine::{Stop, repair::Failure},
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
@@ -290,6 +291,20 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         }
 
         (message, steps)
+    }
+
+    /// Fails if the repair has given the operator a new error. A cancellation promises no working cluster.
+    pub(super) async fn await_operator(
+        &self,
+        repair: &Repair,
+        stop: &Stop,
+    ) -> Result<Option<String>, Error> {
+        if repair.goal == Goal::Cancel {
+            return Ok(None);
+        }
+        let done = format!("the {} has finished", repair.goal.noun());
+        let known = self.session.cluster.status.workload_error.as_ref();
+        acceptance::await_operator(self.session, stop, &done, known).await
     }
 
     pub(super) async fn halted(

@@ -10,6 +10,7 @@ use std::{
 use futures::future::{Either, select};
 
 use super::Process;
+use super::ending::failed;
 use crate::{
     bao::{BaoClient, RepairTransport},
     cli::recovery::RepairArgs,
@@ -153,7 +154,13 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
                     let (message, steps) = Box::pin(self.succeeded(&repair, &view)).await;
-                    let mut result = UpgradeResult::new(ExitCode::Ok);
+                    let mut result = match Box::pin(self.await_operator(&repair, &stop)).await {
+                        Ok(warning) => {
+                            warnings.extend(warning);
+                            UpgradeResult::new(ExitCode::Ok)
+                        }
+                        Err(error) => failed(&error),
+                    };
                     result.message = Some(message);
                     result.advise(steps);
                     (result, Some(repair))

@@ -111,7 +111,10 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 return Ok(Next::Choose);
             }
             _ if is_cure => return Ok(Next::Choose),
-            RunEnd::Finished(run) => self.verify_after(Done::Applied(run), show).await?,
+            RunEnd::Finished(run) => {
+                self.require_acceptance(&run, show).await?;
+                self.verify_after(Done::Applied(run), show).await?
+            }
             RunEnd::Halfway => Next::Choose,
         };
         if next == Next::Choose {

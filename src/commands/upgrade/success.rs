@@ -1,10 +1,11 @@
-//! Tests what exit code 0 means: the servers run what is declared. An unattended command also tests that
-//! the next change could be applied.
+//! Tests what exit code 0 means: the servers run what is declared, and the operator accepts that. An
+//! unattended command also tests that the next change could be applied.
 
 use super::{Exit, Next, Upgrade};
 use crate::{
     bao::Transport,
     commands::{
+        acceptance::await_operator,
         output::show::Show,
         preflight::{
             evaluation::{Evaluation, check},
@@ -26,7 +27,7 @@ use crate::{
     k8s::Comparing,
     model::{
         advice::next_step::NextStep,
-        check::finding::Finding,
+        check::{CheckId, finding::Finding, waiver::Waiver},
         evidence::Evidence,
         exit_code::ExitCode,
         observation::Observation,
@@ -69,6 +70,21 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             code if show.result.run.is_none() => Exit::With(code),
             _ => Exit::With(ExitCode::Halted),
         })
+    }
+
+    /// Fails unless the operator accepts what a run has left.
+    pub(super) async fn require_acceptance(
+        &self,
+        run: &RunRecord,
+        show: &mut Show,
+    ) -> Result<(), Exit> {
+        let waiver = Waiver::IgnoreCheck(CheckId::OperatorReconciled);
+        let known = (self.session.cluster.status.workload_error.as_ref())
+            .filter(|_| run.waivers.contains(&waiver));
+        let done = format!("every server runs {}", run.target.version);
+        let accepted = Box::pin(await_operator(self.session, &self.stop, &done, known)).await;
+        show.result.warnings.extend(accepted?);
+        Ok(())
     }
 
     /// Tests the cluster after some work.

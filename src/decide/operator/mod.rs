@@ -1,5 +1,6 @@
 //! Rules that apply only under the operator: its lock, its status and its rollouts.
 
+pub(crate) mod acceptance;
 pub mod at_rest;
 pub mod hand_over;
 pub(crate) mod migration;

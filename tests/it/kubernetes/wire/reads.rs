@@ -63,7 +63,12 @@ async fn a_stuck_operator_upgrade_is_parsed_with_its_failure_and_lock() {
     assert_eq!(cluster.foreign_managers, ["openbao-upgrade-manager"]);
     assert_eq!(cluster.version_owners, ["kubectl-patch"]);
     assert_eq!(
-        cluster.status.admin_ops_error.as_deref(),
+        cluster
+            .status
+            .admin_ops_error
+            .as_ref()
+            .map(ToString::to_string)
+            .as_deref(),
         Some("Error: no leader found in cluster")
     );
 }
