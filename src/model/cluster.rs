@@ -17,6 +17,7 @@ use crate::model::{
     platform::{OperatorProfile, Platform},
     rights::Reference,
     run::{pause::PauseRequest, record::RunRecord},
+    version::Version,
 };
 
 /// An `OpenBaoCluster` as read at one point in time. For a Helm chart cluster, the fields that
@@ -131,6 +132,23 @@ impl Cluster {
         };
         let green = status.green_revision.clone().or_else(retried)?;
         (green != blue).then_some((blue, green))
+    }
+
+    /// The text of a version for this cluster's spec and status. The operator compares and hashes the text, so
+    /// it must keep the user's leading `v`.
+    pub(crate) fn spell(&self, version: &Version) -> String {
+        let mut written = [
+            Some(&self.spec.version),
+            self.status.current_version.as_ref(),
+        ]
+        .into_iter()
+        .flatten();
+        let plain = version.to_string();
+        match written.find(|it| it.strip_prefix('v').unwrap_or(it) == plain) {
+            Some(text) => text.clone(),
+            None if self.spec.version.starts_with('v') => format!("v{plain}"),
+            None => plain,
+        }
     }
 
     /// The revision that the operator computes from the spec.

@@ -42,7 +42,7 @@ pub(crate) fn obstacles(
                 "To set the spec back to the run's target, {}",
                 run.target.version
             ),
-            pinned_target::patch_to_target(run, &cluster.reference),
+            pinned_target::patch_to_target(run, cluster),
         ));
     }
     if let Some(membership) = observed.membership.known() {

@@ -117,12 +117,14 @@ pub(crate) fn asks_for_another(run: &RunRecord, cluster: &Cluster) -> bool {
         || (has_begun(run, cluster) && !is_declared(run, cluster))
 }
 
-pub(crate) fn patch_to_target(run: &RunRecord, cluster: &ClusterRef) -> Command {
+pub(crate) fn patch_to_target(run: &RunRecord, cluster: &Cluster) -> Command {
     let target = &run.target;
     let spec = json!({
-        "version": target.version, "image": run.spec_image(), "replicas": target.replicas,
+        "version": cluster.spell(&target.version), "image": run.spec_image(),
+        "replicas": target.replicas,
     });
-    let command = Command::kubectl(&cluster.namespace, "patch openbaocluster").arg(&cluster.name);
+    let ClusterRef { namespace, name } = &cluster.reference;
+    let command = Command::kubectl(namespace, "patch openbaocluster").arg(name);
     command.merge_patch(&json!({ "spec": spec }))
 }
 

@@ -182,7 +182,7 @@ pub(super) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Findin
         if let Some(step) = another_target::to_corrected_spec(run, &preflight.survey.observed) {
             return Finding::fail(ID, what).steps([step]);
         }
-        let patch = pinned_target::patch_to_target(run, &cluster.reference);
+        let patch = pinned_target::patch_to_target(run, cluster);
         return Finding::fail(ID, what)
             .run("To continue, restore the target version", patch)
             .remedy("Then repeat this command")

@@ -264,7 +264,7 @@ fn begin_run(
     };
     let image = beginning.image(image, &from, version);
     let mut run = beginning.run(from, version.clone(), image);
-    let green = run.declared_revision();
+    let green = run.declared_revision(cluster);
     let colours = plan_blue_green(green, options, cluster)?;
     if colours.green == colours.blue {
         return Err(refused(format!(

@@ -78,7 +78,7 @@ fn abandoned_image(
         let mut forward = run.clone();
         forward.target.version = version.clone();
         forward.target.ask_for(image.clone());
-        let green = forward.declared_revision();
+        let green = forward.declared_revision(cluster);
         run.blue_green
             .as_ref()
             .is_none_or(|colours| colours.green == green)

@@ -97,7 +97,7 @@ fn blue_green_record(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<Ru
         // The operator stopped after it had recorded green as the new blue, so compute the old
         // blue's revision from the old version and image.
         let image = run.from_image.as_deref().unwrap_or_default();
-        colours.blue = Revision::of(&run.from.to_string(), image, spec.replicas);
+        colours.blue = Revision::of(&cluster.spell(&run.from), image, spec.replicas);
     }
     let is_committed = status.removes_blue(&colours.green);
     if blue_green::is_promoting(beginning) || is_committed {
@@ -136,7 +136,7 @@ fn blue_green_rollback_record(
     } else {
         run.target.replicas
     };
-    colours.green = Revision::of(&version.to_string(), image, replicas);
+    colours.green = Revision::of(&beginning.cluster.spell(&version), image, replicas);
     run.from_image = Some(run.target.image.clone());
     run.abandoned = Some(version);
     run.set_blue_green(colours);

@@ -95,14 +95,14 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 is_default_image,
             } => {
                 let image = (!is_default_image).then_some(image.as_str());
-                kube.declare(cluster, &version.to_string(), image, mode)
+                kube.declare(cluster, &cluster.spell(version), image, mode)
                     .await?;
             }
             Action::Publish {
                 current_partition,
                 completed_pods,
             } => {
-                let progress = progress_of(run, *current_partition, completed_pods);
+                let progress = progress_of(run, cluster, *current_partition, completed_pods);
                 kube.publish(cluster, &progress, mode).await?;
             }
             Action::ResetProgress => {
@@ -111,7 +111,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 // spec would appear to have been changed by another user.
                 let progress = Progress {
                     target: upgrade.target_version.clone(),
-                    ..progress_of(run, cluster.spec.replicas, &[])
+                    ..progress_of(run, cluster, cluster.spec.replicas, &[])
                 };
                 kube.publish(cluster, &progress, mode).await?;
             }
@@ -178,7 +178,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 // (`docs/facts/operator.md` P26), so set that time to now.
                 let progress = Progress {
                     started_at: self.ports.clock.wall(),
-                    ..progress_of(run, *current_partition, completed_pods)
+                    ..progress_of(run, cluster, *current_partition, completed_pods)
                 };
                 kube.hand_over(cluster, &progress, mode).await?;
             }
@@ -311,10 +311,15 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
     }
 }
 
-fn progress_of(run: &RunRecord, current_partition: u32, completed_pods: &[u32]) -> Progress {
+fn progress_of(
+    run: &RunRecord,
+    cluster: &Cluster,
+    current_partition: u32,
+    completed_pods: &[u32],
+) -> Progress {
     Progress {
-        from: run.from.to_string(),
-        target: run.target.version.to_string(),
+        from: cluster.spell(&run.from),
+        target: cluster.spell(&run.target.version),
         started_at: run.started_at,
         current_partition,
         completed_pods: completed_pods.to_vec(),

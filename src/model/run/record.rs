@@ -7,6 +7,8 @@ use crate::model::{
     advice::command::Command,
     blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
     check::waiver::Waiver,
+    cluster::Cluster,
+    image,
     kubernetes::service::TrackedService,
     names::{ClusterRef, PodName, PodRef},
     run::{intent::Order, upgrade_line::UpgradeLine},
@@ -199,18 +201,25 @@ impl RunRecord {
     /// the same image, because a later commit of only `spec.version` would otherwise keep this one.
     pub(crate) fn spec_image(&self) -> Option<&str> {
         let PinnedTarget { image, version, .. } = &self.target;
+        // The operator's tag is the text of `spec.version`.
+        let old_tag = self.from_image.as_deref().and_then(image::tag);
+        let v = if old_tag.is_some_and(|it| it.starts_with('v')) {
+            "v"
+        } else {
+            ""
+        };
         let is_derived = self.default_repository.as_ref().is_some_and(|repository| {
-            *image == format!("{repository}:{version}")
+            *image == format!("{repository}:{v}{version}")
                 || self.abandoned.is_some() && self.from_image.as_ref() == Some(image)
         });
         (!is_derived).then_some(image)
     }
 
     /// The revision that the operator computes once the spec declares the target.
-    pub(crate) fn declared_revision(&self) -> Revision {
+    pub(crate) fn declared_revision(&self, cluster: &Cluster) -> Revision {
         let image = self.spec_image().unwrap_or_default();
         Revision::of(
-            &self.target.version.to_string(),
+            &cluster.spell(&self.target.version),
             image,
             self.target.replicas,
         )
