@@ -447,6 +447,12 @@ impl OperationLock {
         self.operation != "Restore"
     }
 
+    /// Whether the operator holds it for a backup. A paused operator keeps that lock after the backup's Job
+    /// has ended (P18), so a run takes it, and waits for the Job instead.
+    pub(crate) fn is_for_backup(&self) -> bool {
+        self.is_operators() && self.operation == "Backup"
+    }
+
     /// Whether the operator itself holds it, for an upgrade, a backup or a restore
     /// (P18).
     #[must_use]

@@ -224,9 +224,9 @@
 
 - file: src/decide/operator/at_rest.rs
   rule: |
-    && cluster.status.operation_lock.is_none()
+    && (cluster.status.operation_lock.as_ref()).is_none_or(OperationLock::is_for_backup)
   wrong: |
-    && (cluster.status.operation_lock.is_none() || bugs::has(Bug::KeepsTheLock))
+    && (cluster.status.operation_lock.iter().all(OperationLock::is_for_backup) || bugs::has(Bug::KeepsTheLock))
 
 - file: src/decide/operator/at_rest.rs
   rule: |

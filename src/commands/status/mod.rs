@@ -377,6 +377,13 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         assessment.notes.push(note);
         assessment.before_restart = Some(trial);
     }
+    let cluster = observed.cluster.known();
+    let is_unprotected =
+        |it: &Cluster| it.spec.paused == Some(true) && it.spec.backup_schedule.is_some();
+    if cluster.is_some_and(is_unprotected) {
+        let note = "the operator takes no backups while it is paused";
+        assessment.notes.push(note.to_owned());
+    }
     let unknown_protocol = protocol::obstacle(&session.cluster);
     assessment.notes.extend(unknown_protocol.map(|it| it.0));
     let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);

@@ -9,7 +9,7 @@ use crate::{
         world::World,
     },
     model::{
-        cluster::Cluster,
+        cluster::{Cluster, OperationLock},
         image::repository,
         kubernetes::workload::UpdateStrategy,
         names::Pool,
@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// Whether the operator treats the cluster as idle on `version`: the spec and the status have that
-/// version, and the status has no operation lock and no `upgrade` field. Without that field, no
+/// version, and the status has no `upgrade` field, and no lock but a backup's. Without `upgrade`, no
 /// stale upgrade error can remain (`docs/facts/operator.md` P6).
 #[must_use]
 pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
@@ -33,7 +33,7 @@ pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
     cluster.status.current_version.as_deref().is_some_and(same)
         && same(&cluster.spec.version)
         && cluster.status.upgrade.is_none()
-        && cluster.status.operation_lock.is_none()
+        && (cluster.status.operation_lock.as_ref()).is_none_or(OperationLock::is_for_backup)
 }
 
 /// Whether the final status was written, judging by the cluster being idle on the run's target
@@ -114,10 +114,7 @@ pub fn complete(world: &World<'_>) -> Decision {
 mod tests {
     use super::*;
     use crate::decide::example::Example;
-    use crate::model::{
-        cluster::{OperationLock, UpgradeStatus},
-        run::intent::Order,
-    };
+    use crate::model::{cluster::UpgradeStatus, run::intent::Order};
 
     #[test]
     fn a_cluster_is_idle_only_if_both_versions_match_and_no_operation_is_running() {
@@ -137,8 +134,8 @@ mod tests {
         }));
         assert!(!rests(|cluster| {
             cluster.status.operation_lock = Some(OperationLock {
-                operation: "Backup".to_owned(),
-                holder: "openbaocluster/backup".to_owned(),
+                operation: "Restore".to_owned(),
+                holder: "openbaorestore/prod".to_owned(),
                 message: None,
                 renewed_at: None,
             });

@@ -62,11 +62,11 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         });
     }
     let paused = cluster.spec.paused == Some(true);
-    // A running operator writes its lock back at each reconciliation, so a takeover pauses it first.
-    let pauses_first = world.driver_change.takes_over()
-        && cluster.is_locked_for_upgrade()
-        && !paused
-        && !world.history.begun;
+    // A running operator writes its lock back at each reconciliation, so pause it before taking that.
+    let held = cluster.status.operation_lock.as_ref();
+    let displaces_operator = held.is_some_and(OperationLock::is_for_backup)
+        || world.driver_change.takes_over() && cluster.is_locked_for_upgrade();
+    let pauses_first = displaces_operator && !paused && !world.history.begun;
     if let Some(decision) = lock(world, cluster)
         && !pauses_first
     {
@@ -166,9 +166,10 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         Some(lock) => {
             // A lock that another baoctl process holds is safe to take. Only the holder of the
             // Lease may run, and that is this process, so the other one has stopped.
-            let takes_over = world.driver_change.takes_over() && lock.may_be_taken_over();
+            let takes_over = lock.is_for_backup()
+                || world.driver_change.takes_over() && lock.may_be_taken_over();
             let may = takes_over || lock.is_baoctl();
-            // During a takeover, take the lock again if a reconciliation that began before the
+            // Take the lock again if a reconciliation that began before the
             // pause has restored the operator's lock.
             let is_written_back =
                 takes_over && lock.is_operators() && !world.history.operator_quiet;

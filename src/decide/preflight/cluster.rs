@@ -138,6 +138,9 @@ pub(super) fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Fi
         Some(lock) if lock.holder == preflight.run.holder() || lock.is_baoctl() => {
             Finding::pass(ID, format!("held by {}", lock.holder))
         }
+        Some(lock) if lock.is_for_backup() && cluster.spec.paused == Some(true) => {
+            Finding::pass(ID, "the paused operator has kept the lock of a backup")
+        }
         Some(lock) if preflight.intent.take_over && lock.may_be_taken_over() => Finding::warn(
             ID,
             format!(

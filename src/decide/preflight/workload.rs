@@ -2,7 +2,9 @@
 
 use super::{Preflight, Problems, evaluate_fact, print_role};
 use crate::{
-    decide::{run_choice::declared, safety::gates, steps::chart_partition},
+    decide::{
+        operator::reconciliation, run_choice::declared, safety::gates, steps::chart_partition,
+    },
     model::{
         advice::next_step::NextStep,
         check::{
@@ -200,6 +202,11 @@ pub(super) fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) ->
         .collect();
     if odd.is_empty() {
         Finding::pass(ID, workload.update_revision.clone())
+    } else if replaces_stopped_rollout(preflight, workload) {
+        Finding::pass(
+            ID,
+            "the run replaces the pods of the operator's stopped rollout",
+        )
     } else {
         Finding::fail(
             ID,
@@ -217,6 +224,16 @@ pub(super) fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) ->
             )
         }))
     }
+}
+
+/// Whether the operator has stopped a rollout that keeps the image, and the run gives every pod another. A
+/// paused operator does not continue, and neither does one that defers a template (P45).
+fn replaces_stopped_rollout(preflight: &Preflight<'_>, workload: &Workload) -> bool {
+    let is_paused = reconciliation::unpaused(&preflight.survey.observed).is_none();
+    (is_paused || workload.strategy == UpdateStrategy::OnDelete && !workload.operator_hold)
+        && !workload.is_rolling()
+        && !preflight.run.target.is_image(workload.image.as_deref())
+        && workload.outdated().all(|pod| pod.image == workload.image)
 }
 
 pub(super) fn grace(_: &Preflight<'_>, workload: &Workload) -> Finding {

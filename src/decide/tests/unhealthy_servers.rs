@@ -19,8 +19,8 @@ use crate::model::{
 fn a_lock_held_by_another_operation_halts_the_run() {
     let mut world = Example::three("2.6.2");
     world.cluster().status.operation_lock = Some(crate::model::cluster::OperationLock {
-        operation: "Backup".to_owned(),
-        holder: "openbaocluster/backup".to_owned(),
+        operation: "Restore".to_owned(),
+        holder: "openbaorestore/prod".to_owned(),
         message: None,
         renewed_at: None,
     });
