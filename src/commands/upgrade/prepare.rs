@@ -1,6 +1,8 @@
 //! Chooses the next work, checks it and asks for confirmation. This replaces no pod, so it can be cancelled
 //! at any point.
 
+use std::time::Duration;
+
 use super::{
     Exit, Upgrade,
     confirm::{ask_about_doubts, ask_for_consent},
@@ -12,7 +14,7 @@ use super::{
 use crate::{
     bao::Transport,
     commands::{
-        connect::session::refuse_migration,
+        connect::{first_reads::PAUSE, session::refuse_migration},
         output::show::Show,
         preflight::{
             evaluation::{Checked, Evaluation, check},
@@ -29,12 +31,15 @@ use crate::{
         planning::without_leader_move,
         preflight::{doubt, missing_flags::lacks_only_flags},
         run_choice::{
-            is_fully_ready, unattended,
+            is_fully_ready,
+            operator_work::{self, OperatorWork},
+            unattended,
             work::{Aim, Purpose, Refused, Run, Work},
         },
         trial::waiver,
     },
     error::Error,
+    event::EventKind,
     model::{
         advice::{command::Command, next_step::NextStep},
         check::finding,
@@ -84,14 +89,44 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         }
     }
 
-    async fn read(&self, show: &Show) -> Result<Reading, Error> {
+    async fn read(&self, show: &mut Show) -> Result<Reading, Error> {
         let session = self.session;
         refuse_migration(&session.cluster)?;
 
-        let mut first = Box::pin(FirstObservation::take(session, &self.nonce)).await?;
+        let mut first = show.during(Box::pin(self.observe_idle_operator())).await?;
         // The run that follows a cure shares its ID and its recording.
         first.run_id = show.result.run.clone().unwrap_or(first.run_id);
         Box::pin(Reading::take(session, first, self.aim(), None)).await
+    }
+
+    /// Observes the cluster, and before a new run waits for as long as the operator's own work progresses.
+    async fn observe_idle_operator(&self) -> Result<FirstObservation, Error> {
+        let request = self.request;
+        let clock = &self.session.kubernetes.clock;
+        let waits =
+            !request.dry_run && request.goal.may_begin() && !request.driver_change.takes_over();
+        let mut last: Option<(OperatorWork, Duration)> = None;
+        loop {
+            let first = Box::pin(FirstObservation::take(self.session, &self.nonce)).await?;
+            let Some(work) = operator_work::under_way(&first.observed).filter(|_| waits) else {
+                return Ok(first);
+            };
+            match &last {
+                Some((old, since)) if *old == work => {
+                    if clock.monotonic().saturating_sub(*since) >= work.patience {
+                        return Ok(first);
+                    }
+                }
+                _ => {
+                    if last.is_none_or(|(old, _)| old.description != work.description) {
+                        let message = format!("waiting for the operator to {}", work.description);
+                        self.emit(EventKind::Warning { message }).await;
+                    }
+                    last = Some((work, clock.monotonic()));
+                }
+            }
+            clock.sleep(PAUSE).await;
+        }
     }
 
     /// Two facts need a write before they can be read, so a dry run chooses without them.

@@ -10,6 +10,7 @@ mod goal;
 pub(crate) mod later_commit;
 mod new_run;
 pub(crate) mod next;
+pub(crate) mod operator_work;
 mod pause;
 pub(crate) mod pending;
 pub(crate) mod policy;

@@ -19,7 +19,7 @@ use crate::{
     },
     model::{
         fact::Fact,
-        kubernetes::workload::{UpdateStrategy, Workload},
+        kubernetes::workload::{Rendered, UpdateStrategy, Workload},
         names::{PodName, Pool},
         run::{
             action::{Action, Hold},
@@ -119,7 +119,11 @@ pub(crate) fn is_held(workload: &Workload) -> bool {
 fn image(world: &World<'_>, workload: &Workload, kind: Pool) -> Decision {
     // Halt if this process has already set the image, or if the run is a restart, which sets none.
     // In both cases, another user or controller changed it.
-    if world.history.image_set.contains(&kind) || world.run.is_restart() {
+    // The exception is a reconciliation that began before the pause, and has written the operator's image once.
+    let is_operators = |it: &Rendered| workload.image.as_ref() == Some(&it.image);
+    let allowed = usize::from(workload.rendered.as_ref().is_some_and(is_operators));
+    let written = world.history.image_set.iter().filter(|it| **it == kind);
+    if written.count() > allowed || world.run.is_restart() {
         return Decision::Halt(Halt::new(
             HaltReason::WorkloadChanged,
             format!(
