@@ -8,6 +8,8 @@ mod watch;
 
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 use super::{
     connect::{
         Use,
@@ -35,7 +37,7 @@ use crate::{
         },
         operator::{migration, protocol, safe_to_unpause::replaced_by_unpausing},
         repair::to_end,
-        run_choice::admission::required_flags,
+        run_choice::{admission::required_flags, unattended::current_halt},
         stuck_upgrade::{self, Recovery},
     },
     engine::{self, examine::Occasion},
@@ -344,10 +346,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
             .map_or((problems, next), |(why, steps)| (vec![why], steps));
         status.problems = problems;
         status.advise(next);
-        if let Some(run) = observed.recorded_run()
-            && !run.kind().replaces_operator()
-        {
-            status.degraded = last_halt(run);
+        if let Some(run) = observed.recorded_run() {
+            report_halt(&mut status, run, renewed_at);
         }
     }
     if let Some(cluster) = observed
@@ -527,6 +527,17 @@ async fn report_repair<C: Clock + Clone + 'static>(
         }
         Ok(None) => {}
         Err(error) => status.unknown.push(error.to_string()),
+    }
+}
+
+/// Reports the halt from the run's record, because a paused operator resets the condition `Degraded`.
+fn report_halt(status: &mut UpgradeStatus, run: &RunRecord, released_at: Option<Timestamp>) {
+    let current = released_at.and_then(|it| current_halt(run, it));
+    if current.is_some() || !run.kind().replaces_operator() {
+        status.degraded = last_halt(run);
+    }
+    if let Some(halt) = current.filter(|_| status.problems.is_empty()) {
+        (status.problems).push(format!("the run has halted with {}", halt.reason));
     }
 }
 

@@ -1,22 +1,42 @@
 //! The problems of an operator that no longer manages its cluster, although the servers are healthy.
 
 use crate::{
-    decide::operator::reconciliation::{is_about_image, stopping_error, unpaused},
+    decide::{
+        facts::image_version,
+        operator::reconciliation::{is_about_image, stopping_error, unpaused},
+    },
     model::{
         advice::next_step::NextStep,
         assessment::{Problem, ProblemId},
-        cluster::ControllerError,
+        cluster::{Cluster, ControllerError},
         fact::Fact,
         observation::Observation,
+        version::Version,
     },
 };
 
 /// During a run, baoctl writes the status, and the operator's errors are outdated.
 pub(super) fn problems(observed: &Observation) -> Vec<Problem> {
-    if unpaused(observed).is_none_or(|it| it.run != Fact::Known(None)) {
+    let is_idle = |it: &&Cluster| it.platform().is_reconciled() && it.run == Fact::Known(None);
+    let Some(cluster) = observed.cluster.known().filter(is_idle) else {
         return Vec::new();
-    }
-    Vec::from_iter(stopping_error(observed).map(operator_failing))
+    };
+    let error = unpaused(observed).and(stopping_error(observed));
+    let failing = error.map(operator_failing).into_iter();
+    failing.chain(version_differs(cluster, observed)).collect()
+}
+
+fn version_differs(cluster: &Cluster, observed: &Observation) -> Option<Problem> {
+    let recorded: Version = cluster.status.current_version.as_ref()?.parse().ok()?;
+    let running = image_version::of_voters(observed)?;
+    let is_upgrading = cluster.operator_upgrade().is_some() || cluster.is_locked_for_upgrade();
+    (!is_upgrading && running.release() != recorded.release()).then(|| {
+        let message = format!("the voters run {running}, but status.currentVersion is {recorded}");
+        Problem::new(ProblemId::VersionDiffers, message).steps([NextStep::note(format!(
+            "Make sure that spec.version and spec.image both name {running}, and then let the \
+             operator run. It corrects its status"
+        ))])
+    })
 }
 
 pub(crate) fn operator_failing(error: &ControllerError) -> Problem {

@@ -24,7 +24,10 @@ use crate::{
         fact::Fact,
         kubernetes::workload::{ContainerState, Pod},
         observation::Observation,
-        run::{halt::HaltReason, record::RunRecord},
+        run::{
+            halt::HaltReason,
+            record::{LastHalt, RunRecord},
+        },
         server::node::NodeView,
     },
 };
@@ -174,18 +177,20 @@ fn to_unpause(cluster: &Cluster) -> Vec<NextStep> {
     upgrade.into_iter().chain([unpause]).collect()
 }
 
+/// The run's halt, unless a process has resumed the run since. That process has either kept the Lease or
+/// released it later.
+pub(crate) fn current_halt(run: &RunRecord, released_at: Timestamp) -> Option<&LastHalt> {
+    (run.last_halt.as_ref()).filter(|it| released_at.duration_since(it.at) < RELEASES)
+}
+
 /// Refuses the run that has halted with what is still declared. Another attempt would break the same pod.
-///
-/// A process that has resumed the run since the halt has either kept the Lease or released it later.
 pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
     let Beginning {
         cluster, observed, ..
     } = facts.beginning;
     let servers = facts.evidence.servers();
     let run = observed.recorded_run()?;
-    let released_at = facts.released_at?;
-    let halt = run.last_halt.as_ref();
-    let halt = halt.filter(|it| released_at.duration_since(it.at) < RELEASES);
+    let halt = current_halt(run, facts.released_at?);
     let (reason, message) = if cluster.platform().has_user_template() {
         let halt = halt?;
         let is_kept = run.target.revision.as_ref()

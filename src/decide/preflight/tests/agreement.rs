@@ -81,6 +81,8 @@ fn every_problem_reaches_every_command_except_as_listed() {
             ("withheld", "wait"),
             ("operator-failing", "upgrade"),
             ("operator-failing", "new values"),
+            ("version-differs", "upgrade"),
+            ("version-differs", "new values"),
         ]
     );
 }
