@@ -30,7 +30,7 @@ use super::{
     names::{MAINTENANCE, MAINTENANCE_OURS, core_path},
     operator::locked_objects::LockedObject,
     server_config,
-    workload::{config_files::CONFIG, statefulsets},
+    workload::{config_files::CONFIG, containers::STOPPED_BY_REPAIR, statefulsets},
 };
 use crate::{
     model::{
@@ -443,7 +443,10 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
         const SERVER: &str = r#"for pid in $(pidof bao); do case $(cat "/proc/$pid/cmdline" | tr '\0' ' ') in *" server "*) echo "$pid" ;; esac; done"#;
         let script = match signal {
             Signal::Probe => format!("kill -0 $({SERVER})"),
-            Signal::Terminate => format!("kill $({SERVER})"),
+            // If the pod has another termination log, the restart only counts as a crash.
+            Signal::Terminate => format!(
+                "(echo '{STOPPED_BY_REPAIR}' >/dev/termination-log) 2>/dev/null; kill $({SERVER})"
+            ),
         };
         self.exec(pod.as_str(), &["/bin/sh", "-c", &script])
             .await

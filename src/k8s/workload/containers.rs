@@ -17,6 +17,10 @@ pub(super) fn long_running(pod: &Pod) -> impl Iterator<Item = &Container> {
     })
 }
 
+/// The termination message of a server that a repair has stopped.
+pub(in crate::k8s) const STOPPED_BY_REPAIR: &str = "stopped by a repair of baoctl";
+
+/// Returns `None` if a repair has stopped the container, because that exit will not repeat.
 pub(super) fn last_exit(container: &Container, pod: &Pod) -> Option<LastExit> {
     let status = pod.status.as_ref()?;
     let all = [&status.container_statuses, &status.init_container_statuses];
@@ -27,6 +31,9 @@ pub(super) fn last_exit(container: &Container, pod: &Pod) -> Option<LastExit> {
         .find(|it| it.name == container.name)?;
     let mut latest = [&status.state, &status.last_state].into_iter().flatten();
     let ended = latest.find_map(|it| it.terminated.as_ref())?;
+    if ended.message.as_deref().map(str::trim) == Some(STOPPED_BY_REPAIR) {
+        return None;
+    }
     let running = status.state.as_ref().and_then(|it| it.running.as_ref());
     Some(LastExit {
         container: clean(&container.name),

@@ -5,7 +5,7 @@ pub(super) mod budgets;
 pub(super) mod cache;
 pub(super) mod claims;
 pub(super) mod config_files;
-mod containers;
+pub(super) mod containers;
 pub(super) mod endpoints;
 pub(super) mod evidence;
 mod examine;
