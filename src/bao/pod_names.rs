@@ -36,8 +36,8 @@ impl PodNameVerifier {
             Err(error) if self.is_exact => return Err(error),
             Err(error) => error,
         };
-        let trusted = self.trust.other_name.as_ref();
-        let trusted = trusted.filter(|it| verify_server_name(certificate, it).is_ok());
+        let mut trusted = self.trust.other_names.iter();
+        let trusted = trusted.find(|it| verify_server_name(certificate, it).is_ok());
         other_name(certificate, &name.to_str(), &mismatch)
             .or_else(|| trusted.map(|it| it.to_str().into_owned()))
             .ok_or(mismatch)

@@ -18,8 +18,8 @@ pub struct Trust {
     /// The certificates in the CA bundle. If a server presents one of these as its own certificate,
     /// chain verification is skipped, but the expiry time and the name are still checked.
     pub(super) certificates: Vec<CertificateDer<'static>>,
-    /// A name that is accepted in addition to a pod's own.
-    pub(super) other_name: Option<ServerName<'static>>,
+    /// The names that are accepted in addition to a pod's own.
+    pub(super) other_names: Vec<ServerName<'static>>,
 }
 
 /// Reads the CA again from the source that provided it at the start.
@@ -70,7 +70,7 @@ impl Trust {
         Self {
             roots: RootCertStore::empty(),
             certificates: Vec::new(),
-            other_name: None,
+            other_names: Vec::new(),
         }
     }
 
@@ -127,6 +127,7 @@ impl Trust {
 
     /// Also accepts server certificates for this name. An invalid name is ignored.
     pub(crate) fn accept_name(&mut self, name: &str) {
-        self.other_name = ServerName::try_from(name.to_owned()).ok();
+        self.other_names
+            .extend(ServerName::try_from(name.to_owned()));
     }
 }

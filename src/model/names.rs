@@ -120,3 +120,8 @@ pub fn is_name(text: &str) -> bool {
             .chars()
             .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '.')
 }
+
+/// The TLS name with which the operator and the servers verify each server.
+pub(crate) fn operator_server_name(cluster: &ClusterRef) -> String {
+    format!("openbao-cluster-{}.local", cluster.name)
+}

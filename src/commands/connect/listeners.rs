@@ -25,6 +25,7 @@ use crate::{
             endpoint::{Endpoint, Endpoints, Route},
             workload::Pod,
         },
+        names,
     },
     ports::PortError,
 };
@@ -109,6 +110,10 @@ pub(super) async fn security(
         && !source.is_operator_secret()
     {
         trust.accept_name(&name);
+    }
+    // This is the only name that the operator requires of an external certificate.
+    if cluster.platform().is_reconciled() {
+        trust.accept_name(&names::operator_server_name(&cluster.reference));
     }
     let named = access.tls_server_name.clone();
     let security = Security::Tls {

@@ -10,7 +10,7 @@ use crate::{
     k8s::names,
     model::{
         cluster::Cluster,
-        names::{ClusterRef, PodName},
+        names::{ClusterRef, PodName, operator_server_name},
     },
 };
 
@@ -58,7 +58,7 @@ impl Trust {
         }
         if tls["mode"] != "ACME" {
             return Some(Self {
-                server_name: format!("openbao-cluster-{name}.local"),
+                server_name: operator_server_name(cluster),
                 ca: Some((format!("{name}-tls-ca"), "ca.crt")),
             });
         }
