@@ -154,8 +154,6 @@ impl<C: Clock + 'static> Kube<C> {
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let spec = json!(set.spec);
-        let namespace = &self.reference.namespace;
-        let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims");
         for (index, (_, name)) in names(set, pod).into_iter().enumerate() {
             if self.core_object::<Value>(KIND, &name).await?.is_some() {
                 continue;
@@ -173,7 +171,7 @@ impl<C: Clock + 'static> Kube<C> {
             let body = json!({
                 "apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": template["spec"],
             });
-            wire::create::<Value>(&self.own, &format!("{KIND} {name}"), &path, &body, mode).await?;
+            self.create_locked(KIND, &name, body, mode).await?;
         }
         Ok(())
     }

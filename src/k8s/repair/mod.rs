@@ -15,7 +15,7 @@ use k8s_openapi::api::{
     apps::v1::StatefulSet,
     core::v1::{ConfigMap, Pod, PodSpec},
 };
-use kube::ResourceExt;
+use kube::{ResourceExt, core::DynamicObject};
 use secrecy::SecretString;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -68,6 +68,35 @@ impl<C: Clock + 'static> Kube<C> {
             .statefulset(name, Pool::Voters, Freshness::Fresh)
             .await?;
         set.ok_or_else(|| PortError::NotFound(format!("statefulset {name}")))
+    }
+
+    /// Creates an object that has the labels of a StatefulSet, which put it under the admission lock.
+    async fn create_locked(
+        &self,
+        kind: &str,
+        name: &str,
+        mut body: Value,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        if self.maintenance_override {
+            self.mark_owner(&mut body);
+            for key in [MAINTENANCE, MAINTENANCE_OURS] {
+                body["metadata"]["annotations"][key] = json!("true");
+            }
+        }
+        let all = format!("/api/v1/namespaces/{}/{kind}s", self.reference.namespace);
+        let what = format!("{kind} {name}");
+        let created: DynamicObject = wire::create(&self.locked, &what, &all, &body, mode).await?;
+        if self.maintenance_override && mode == WriteMode::Real {
+            // An empty write removes the annotations again.
+            let object = LockedObject {
+                version: None,
+                ..self.locked(kind, &created)
+            };
+            self.write_locked::<Value>(&object, Patch::Merge, json!({}), mode)
+                .await?;
+        }
+        Ok(())
     }
 
     fn locked<'a>(&self, kind: &str, object: &'a impl ResourceExt) -> LockedObject<'a> {
@@ -387,28 +416,11 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             });
         }
         self.create_missing_claims(&object, pod, mode).await?;
-        let mut body = super::replacement::manifest::of(&object, &set.update_revision, pod);
+        let body = super::replacement::manifest::of(&object, &set.update_revision, pod);
         if self.as_operator {
             return self.create_then_label(pod, body, mode).await;
         }
-        if self.maintenance_override {
-            for key in [MAINTENANCE, MAINTENANCE_OURS] {
-                body["metadata"]["annotations"][key] = json!("true");
-            }
-        }
-        let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
-        let created: Pod =
-            wire::create(&self.locked, &format!("pod {pod}"), &path, &body, mode).await?;
-        if self.maintenance_override && mode == WriteMode::Real {
-            // An empty write removes the annotations again.
-            let object = LockedObject {
-                version: None,
-                ..self.locked("pod", &created)
-            };
-            self.write_locked::<Value>(&object, Patch::Merge, json!({}), mode)
-                .await?;
-        }
-        Ok(())
+        self.create_locked("pod", pod.as_str(), body, mode).await
     }
 
     async fn delete_server(
