@@ -203,8 +203,11 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
     let snapshot = saved.map_err(|error| {
         let why = error.to_string();
         let login = session.nodes.login_failure();
-        failed(Error::from(error).exit_code(), why)
-            .steps(login.iter().flat_map(login_advice::steps))
+        let steps = match session.step_to_create_account() {
+            Some(step) => vec![step],
+            None => login.iter().flat_map(login_advice::steps).collect(),
+        };
+        failed(Error::from(error).exit_code(), why).steps(steps)
     })?;
     let mut result = result(
         &format!("saved and verified a snapshot of {name} in"),

@@ -255,6 +255,12 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
+    /// Returns true if an object without `openbao.org/owner-uid` may remain. In the old API group, it would
+    /// block the migration (P44).
+    pub(crate) fn keeps_unmarked_objects(self) -> bool {
+        self.group >= ApiGroup::KubeBao
+    }
+
     /// Returns true if the operator validates the version and the image before it renders anything, and
     /// clears `status.workload.lastError` once it succeeds (P37, P51).
     pub(crate) fn validates_target(self) -> bool {

@@ -15,6 +15,7 @@ use super::{
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{
+        diagnosis::login_advice,
         operator::{migration, protocol},
         planning::permissions::Access,
         preflight::Intent,
@@ -394,6 +395,12 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
                 let _ = screen.note(conditions);
             }
         }
+    }
+
+    /// The step that creates the account of the default login, if that login has failed without it.
+    pub(crate) fn step_to_create_account(&self) -> Option<NextStep> {
+        let failure = self.nodes.login_failure().filter(|_| self.access.jwt)?;
+        login_advice::create_account(&failure, &self.cluster)
     }
 
     /// Revokes the tokens that this session obtained by logging in, if their policy allows it. A

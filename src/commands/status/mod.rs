@@ -259,6 +259,8 @@ pub(super) struct Report {
     pub(super) assessment: Assessment,
     /// What keeps `--check` from passing a Raft cluster that shows no problem.
     unchecked: Option<String>,
+    /// The step that gives the default login its ServiceAccount, without which `--check` has no token.
+    create_account: Option<NextStep>,
     /// The holder of the Lease, unless the Lease has expired.
     holder: Fact<Option<String>>,
 }
@@ -281,6 +283,15 @@ impl Report {
         }
         if !has_problem && status.unknown.is_empty() {
             status.unknown.extend(self.unchecked.clone());
+            if let Some(step) = self
+                .create_account
+                .clone()
+                .filter(|_| self.unchecked.is_some())
+            {
+                let why = "the ServiceAccount of the default login does not exist yet";
+                status.unknown.push(why.to_owned());
+                status.advise([status.next_steps.clone(), vec![step]].concat());
+            }
         }
         status.ended(match (has_problem, self.assessment.is_at_risk()) {
             (true, true) => ExitCode::HaltedAtRisk,
@@ -400,6 +411,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         } else {
             None
         },
+        create_account: session.step_to_create_account(),
         status,
         assessment,
         holder,

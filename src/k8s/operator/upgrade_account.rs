@@ -11,58 +11,90 @@ use crate::{
         client::wire,
         names::{self, MAINTENANCE, MAINTENANCE_OURS, OWNER_UID, core_path},
     },
+    model::platform::Support,
     ports::{Clock, PortError, WriteMode},
 };
 
 impl<C: Clock + 'static> Kube<C> {
     pub(crate) async fn ensure_upgrade_account(&self) -> Result<(), PortError> {
-        let namespace = &self.reference.namespace;
         let name = names::upgrade_account(&self.reference);
         let what = format!("serviceaccount {name}");
-        let path = core_path(namespace, "serviceaccounts", &name);
+        let path = core_path(&self.reference.namespace, "serviceaccounts", &name);
+        let may_create = self.may_create_account.get()
+            && self.operator_profile().support != Support::UnknownProtocol;
         match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
-            Ok(None) if !self.may_create_account.get() => return Err(PortError::NotFound(what)),
+            Ok(None) if !may_create => return Err(PortError::NotFound(what)),
             Ok(None) => {}
             // A user who cannot read the account may still be allowed to request its token.
             Ok(Some(_)) | Err(PortError::Forbidden(_)) => return Ok(()),
             Err(error) => return Err(error),
         }
-        let mut body = self.upgrade_account(&name);
-        let marks = self.operator_profile().marks_owned_objects();
+        let made = self.create_upgrade_account(&name, &what, &path).await;
+        self.has_created_account.set(made.is_ok());
+        match made {
+            // A conflict means that the operator created the account first.
+            Ok(_) | Err(PortError::Conflict { .. }) => Ok(()),
+            Err(error @ (PortError::Forbidden(_) | PortError::Denied { .. })) => {
+                tracing::info!("cannot create {what}: {error}");
+                Err(PortError::NotFound(format!(
+                    "{what}, which this command may not create,"
+                )))
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn create_upgrade_account(
+        &self,
+        name: &str,
+        what: &str,
+        path: &str,
+    ) -> Result<Value, PortError> {
+        let profile = self.operator_profile();
+        let marks = profile.marks_owned_objects();
+        let mut body = self.upgrade_account(name);
         if let Some(cluster) = self.last_read()
             && marks
         {
             body["metadata"]["annotations"][OWNER_UID] = json!(cluster.uid);
         }
-        let all = format!("/api/v1/namespaces/{namespace}/serviceaccounts");
-        let mut made = wire::create::<Value>(&self.own, &what, &all, &body, WriteMode::Real).await;
-        // Since operator 0.4, its admission policy also protects ServiceAccounts. If the creation
-        // is denied, retry it with `--as-operator` or `--maintenance-override`, if the user passed
-        // either.
-        if matches!(made, Err(PortError::Denied { .. })) {
-            self.mark_owner(&mut body);
-            if self.maintenance_override {
-                body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
-            }
-            // Mark the account as baoctl's, so that the run deletes it later. The account keeps the
-            // maintenance annotation until it is deleted.
-            if self.maintenance_override && marks {
-                body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
-            }
-            made = wire::create(&self.locked, &what, &all, &body, WriteMode::Real).await;
-            if self.maintenance_override && !marks && made.is_ok() {
-                let open = json!({ "metadata": { "annotations": { MAINTENANCE: null } } });
-                let merge = wire::Patch::Merge;
-                let real = WriteMode::Real;
-                made = wire::patch(&self.locked, &what, &path, merge, &open, real).await;
-            }
+        let all = format!(
+            "/api/v1/namespaces/{}/serviceaccounts",
+            self.reference.namespace
+        );
+        let made = wire::create(&self.own, what, &all, &body, WriteMode::Real).await;
+        // Since operator 0.4, its admission policy also protects ServiceAccounts.
+        if !matches!(made, Err(PortError::Denied { .. })) {
+            return made;
         }
-        self.has_created_account.set(made.is_ok());
-        match made {
-            // A conflict means that the operator created the account first.
-            Ok(_) | Err(PortError::Conflict { .. }) => Ok(()),
-            Err(error) => Err(error),
+        self.mark_owner(&mut body);
+        if !self.as_operator && profile.keeps_unmarked_objects() {
+            // The policy applies only to the operator's label. Its own first upgrade adopts the account.
+            body["metadata"]["labels"]["app.kubernetes.io/managed-by"] = json!(wire::MANAGER);
+            return wire::create(&self.own, what, &all, &body, WriteMode::Real).await;
         }
+        if self.maintenance_override {
+            body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
+        }
+        // Mark the account as baoctl's, so that the run deletes it later. The account keeps the
+        // maintenance annotation until it is deleted.
+        if self.maintenance_override && marks {
+            body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
+        }
+        let made = wire::create(&self.locked, what, &all, &body, WriteMode::Real).await?;
+        if !self.maintenance_override || marks {
+            return Ok(made);
+        }
+        let open = json!({ "metadata": { "annotations": { MAINTENANCE: null } } });
+        wire::patch(
+            &self.locked,
+            what,
+            path,
+            wire::Patch::Merge,
+            &open,
+            WriteMode::Real,
+        )
+        .await
     }
 
     /// Says that this command has created the account, if it has.

@@ -77,9 +77,6 @@ impl Purpose {
         let role = &mut grants.roles[0];
         let name = &cluster.name;
         role.name = format!("baoctl-{name}-{}", self.name());
-        if !self.is_repair() {
-            return;
-        }
         let mut allow = |group, resource, object: Option<String>, verbs: &[&'static str], why| {
             let objects = Vec::from_iter(object);
             role.rules.push(Rule {
@@ -90,6 +87,13 @@ impl Purpose {
                 why: vec![why],
             });
         };
+        if self == Self::Snapshot && kind == ClusterKind::OpenBaoCluster {
+            let why = "to create the ServiceAccount used to log in";
+            allow("", "serviceaccounts", None, &["create"], why);
+        }
+        if !self.is_repair() {
+            return;
+        }
         allow(
             "coordination.k8s.io",
             "leases",
