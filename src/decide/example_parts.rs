@@ -149,6 +149,7 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
             backup_schedule: None,
             executor_image: None,
             jwt_role: "openbao-operator-upgrade".to_owned(),
+            role_bindings: Vec::new(),
             unseal: "static".to_owned(),
             read_replicas: 0,
             verifies_images: false,

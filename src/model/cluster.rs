@@ -203,6 +203,15 @@ pub struct OwnershipMarks {
     pub reconciles_policies: bool,
 }
 
+/// A field of one of the operator's roles in `auth/jwt-operator` that names this OpenBaoCluster.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RoleBinding {
+    /// The role's name.
+    pub role: String,
+    /// The field and its value, as `bao write` takes them.
+    pub setting: String,
+}
+
 /// The parts of `spec` that baoctl uses.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -242,6 +251,9 @@ pub struct ClusterSpec {
     /// The role of OpenBao's JWT auth method that baoctl logs in with: `spec.upgrade.jwtAuthRole`,
     /// or the operator's default.
     pub jwt_role: String,
+    /// What the roles that self-initialization has created for the operator must accept.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub role_bindings: Vec<RoleBinding>,
     /// `spec.unseal.type`, or `static` if it is absent.
     pub unseal: String,
     /// `spec.readReplicas.replicas`, 0 when absent.

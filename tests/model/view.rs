@@ -562,6 +562,7 @@ pub(crate) fn cluster(replicas: u32) -> Cluster {
             acme_domain: None,
             proxy_protocol: None,
             jwt_role: String::new(),
+            role_bindings: Vec::new(),
             unseal: String::new(),
             read_replicas: 0,
             verifies_images: false,

@@ -7,7 +7,7 @@ use crate::{
     commands::acceptance,
     decide::repair::{
         View, after_cancellation, after_migration, after_success, check_same_source, continues,
-        remaining_problems, report, restart_read_replicas, to_continue,
+        rebind_roles, remaining_problems, report, restart_read_replicas, to_continue,
     },
     engine::{Stop, repair::Failure},
     error::Error,
@@ -274,6 +274,9 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             self.engine.interrupted_run().as_ref(),
             &Box::pin(self.engine.inventory(repair, before)).await,
         );
+        if let Some(snapshot) = &self.request.snapshot {
+            steps.splice(0..0, rebind_roles(&snapshot.contents, cluster, before));
+        }
         steps.extend(restart_read_replicas(repair, before).into_iter().flatten());
         if repair.goal == Goal::Cancel {
             let left = self.engine.view(Some(repair)).await;

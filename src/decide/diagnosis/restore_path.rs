@@ -51,7 +51,7 @@ impl Downgrade {
 }
 
 /// The restore steps, starting with what data is lost. `docs/facts/openbao.md` O28 and O35 give the
-/// reasons, and the real-cluster scenario `restored` tests the steps.
+/// reasons, and the real-cluster scenario `operator-way-back` tests the steps.
 pub(crate) fn next_steps(
     older: &dyn Display,
     snapshot: Option<&SnapshotRecord>,
@@ -68,7 +68,7 @@ pub(crate) fn next_steps(
         ),
         None => ("use one of your own backups".to_owned(), "FILE"),
     };
-    // bao would read a name that starts with a hyphen as a flag.
+    // A command would read a name that starts with a hyphen as a flag.
     let file = if file.starts_with('-') {
         format!("./{file}")
     } else {
@@ -104,9 +104,10 @@ pub(crate) fn next_steps(
          that field, name the copy NEW-unseal-key",
         cluster.name
     );
-    let lock = ". If the admission lock denies that, use --as with the operator's ServiceAccount";
-    let roles = ". The restored roles in auth/jwt-operator name the old cluster's \
-                 ServiceAccounts, so correct their bound_subject";
+    let new = ClusterRef {
+        namespace: cluster.namespace.clone(),
+        name: "NEW".to_owned(),
+    };
     vec![
         NextStep::note(format!(
             "To return to {older}, restore a snapshot from before the upgrade into a new cluster \
@@ -125,31 +126,21 @@ pub(crate) fn next_steps(
              that clients still use",
         ),
         NextStep::note(format!(
-            "3. Create a cluster of {older} with another name, the same seal and key, and a login \
-             that may restore. Its retry_join must not name {cluster}. Initialize and unseal \
-             it{key}"
+            "3. Create an OpenBaoCluster NEW of {older}, with the same seal and key, and wait \
+             until it is Ready{key}"
         )),
         NextStep::run(
-            format!(
-                "4. Set BAO_ADDR and BAO_CACERT to the new cluster's leader, and log in there. \
-                 Check that `bao operator raft list-peers` shows no server of {cluster}, whose \
-                 data would be overwritten. A standby would seal itself. Then restore, with \
-                 -force only for a Shamir seal"
-            ),
-            Command::new("bao", "operator raft snapshot restore").arg(file),
+            "4. Restore the snapshot into it",
+            Command::baoctl("restore", &new)
+                .arg(file)
+                .arg("--reinitialize"),
+        ),
+        NextStep::note(
+            "5. Log in with a credential from the snapshot, and run the commands that the restore \
+             prints for the roles in auth/jwt-operator. Until then, the operator cannot log in",
         ),
         NextStep::note(format!(
-            "5. Wait until the leader serves the restored data or, with a Shamir seal, has sealed \
-             itself. Then restart all servers of the new cluster at once{lock}. Until they \
-             restart, its standbys grant access that the restored policies deny, and no server \
-             can join. Unseal Shamir servers with the keys of the snapshot"
-        )),
-        NextStep::note(format!(
-            "6. Log in with a credential from the snapshot, and read a secret from each \
-             server{roles}"
-        )),
-        NextStep::note(format!(
-            "7. Move clients to the new cluster, stop {cluster}, and lift the block. Then revoke \
+            "6. Move clients to the new cluster, stop {cluster}, and lift the block. Then revoke \
              the leases that expired during the block and the credentials issued since the \
              snapshot, and rotate the static roles"
         )),
@@ -184,17 +175,17 @@ mod tests {
             let text = format!("{:?}", next_steps(&"2.6.2", None, &cluster, downgrade));
             assert_eq!(text.contains("pause"), downgrade == Downgrade::ReplacesPods);
             assert_eq!(text.contains("revokes leases"), has_operator);
-            assert_eq!(text.contains("--reinitialize"), !has_operator);
+            assert!(text.contains("--reinitialize"));
             assert_eq!(text.contains("prod-unseal-key"), has_operator);
             assert_eq!(text.contains("credentialsSecretRef"), has_operator);
-            assert_eq!(text.contains("bound_subject"), has_operator);
+            assert_eq!(text.contains("auth/jwt-operator"), has_operator);
         }
     }
 
     #[test]
     fn the_restore_steps_name_the_snapshot_file_with_its_index_and_checksum() {
         assert!(steps_text(None).contains("one of your own backups"));
-        assert!(steps_text(None).contains("restore FILE"));
+        assert!(steps_text(None).contains("restore NEW -n vault FILE"));
         let snapshot = SnapshotRecord {
             file: "/backup/prod.snap".to_owned(),
             index: 4711,
@@ -210,8 +201,8 @@ mod tests {
             ),
             "{told}"
         );
-        assert!(told.contains("restore /backup/prod.snap"), "{told}");
-        assert!(told.contains("a cluster of 2.6.2"), "{told}");
+        assert!(told.contains("vault /backup/prod.snap"), "{told}");
+        assert!(told.contains("NEW of 2.6.2"), "{told}");
         for (file, argument) in [
             (
                 "my backups/prod.snap; echo X",
@@ -227,15 +218,9 @@ mod tests {
             let command = told
                 .lines()
                 .nth(4)
-                .and_then(|line| line.split_once(": bao "));
+                .and_then(|line| line.split_once(": baoctl "));
             let command = command.expect("a command").1;
-            assert_eq!(
-                shlex::split(command)
-                    .expect("words")
-                    .last()
-                    .expect("a file"),
-                argument
-            );
+            assert_eq!(shlex::split(command).expect("words")[4], argument);
         }
     }
 }

@@ -41,7 +41,7 @@ pub(crate) use self::{
     mirrors::resolve_mirrors,
     new_volume::role_for,
     next::{Act, Attempt, Decision, Memory, next},
-    origin::volume_to_compare,
+    origin::{rebind_roles, volume_to_compare},
     pins::check_unchanged,
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,

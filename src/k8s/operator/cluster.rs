@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use kube::core::DynamicObject;
 use serde_json::Value;
 
-use super::{blue_green, references};
+use super::{blue_green, references, role_bindings};
 use crate::{
     k8s::{
         client::{
@@ -59,8 +59,7 @@ pub(crate) fn parse(
         resource_version: ResourceVersion(known(&meta.resource_version, "resourceVersion")?),
         generation: meta.generation.unwrap_or_default(),
         deleting: meta.deletion_timestamp.is_some(),
-        spec: spec_of(spec, meta.name.as_deref().unwrap_or_default())
-            .ok_or_else(|| missing("spec.version"))?,
+        spec: spec_of(spec, object).ok_or_else(|| missing("spec.version"))?,
         status,
         run: annotation(RunRecord::ANNOTATION)
             .map_or(Fact::Known(None), |text| run_record::parse(text)),
@@ -83,7 +82,8 @@ pub(crate) fn parse(
     })
 }
 
-fn spec_of(spec: &Value, name: &str) -> Option<ClusterSpec> {
+fn spec_of(spec: &Value, object: &DynamicObject) -> Option<ClusterSpec> {
+    let name = object.metadata.name.as_deref().unwrap_or_default();
     Some(ClusterSpec {
         version: text(spec, "/version")?,
         image: text(spec, "/image"),
@@ -103,6 +103,7 @@ fn spec_of(spec: &Value, name: &str) -> Option<ClusterSpec> {
         executor_image: text(spec, "/upgrade/image")
             .or_else(|| text(spec, "/upgrade/executorImage")),
         jwt_role: text(spec, "/upgrade/jwtAuthRole").unwrap_or_else(|| DEFAULT_ROLE.to_owned()),
+        role_bindings: role_bindings::of(object),
         unseal: text(spec, "/unseal/type").unwrap_or_else(|| "static".to_owned()),
         read_replicas: number(spec, "/readReplicas/replicas").unwrap_or_default(),
         verifies_images: match at(spec, "/imageVerification") {

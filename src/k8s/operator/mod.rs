@@ -14,6 +14,7 @@ mod pending_spec;
 pub(super) mod profile;
 pub(super) mod public_service;
 mod references;
+mod role_bindings;
 mod run_store;
 pub(super) mod schema;
 pub(super) mod status;

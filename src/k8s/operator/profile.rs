@@ -26,7 +26,7 @@ use crate::{
 
 /// The annotation that the migration tool sets on the copy of an OpenBaoCluster in the new API
 /// group.
-const MIGRATED_FROM: &str = "migration.kubebao.org/source-uid";
+pub(super) const MIGRATED_FROM: &str = "migration.kubebao.org/source-uid";
 
 /// The result of looking up the OpenBaoCluster in one served API group.
 enum Lookup {

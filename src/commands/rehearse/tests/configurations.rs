@@ -237,7 +237,7 @@ fn a_cluster_with_a_permanent_non_voter_upgrades_on_both_platforms() {
 fn a_rollback_of_a_finished_upgrade_is_refused_with_restore_instructions() {
     for (mut cluster, command) in [
         (chart("2.7.2"), "--reinitialize"),
-        (Cluster::new("name: x\nto: 2.7.2"), "snapshot restore"),
+        (Cluster::new("name: x\nto: 2.7.2"), "restore NEW"),
     ] {
         assert_eq!(cluster.start(Purpose::Upgrade), DONE);
         assert_eq!(
