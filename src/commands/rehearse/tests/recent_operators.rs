@@ -1,7 +1,9 @@
 //! Runs under operators 0.6 and 0.7.
 
+mod acceptance;
 mod before_2_6;
 mod failure_policy;
+mod own_work;
 mod printed_role;
 
 use std::time::Duration;

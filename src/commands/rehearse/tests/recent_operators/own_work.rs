@@ -1,0 +1,85 @@
+//! Upgrades that meet the operator's own backups and restarts.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{Cluster, DONE, REFUSED, cluster, on_a_thread};
+use crate::sim::kubernetes::{Key, Kind};
+
+const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
+const LOCK_MANAGER: &str = "openbao-operationlock-controller";
+
+fn patch_release() -> Cluster {
+    cluster("0.7", ("2.6.1", "2.6.2"), "")
+}
+
+fn lock(operation: &str) -> Value {
+    let holder = format!("openbaocluster/{}", operation.to_lowercase());
+    json!({ "status": { "operationLock": { "operation": operation, "holder": holder } } })
+}
+
+#[test]
+fn a_run_takes_only_the_backups_lock_from_a_paused_operator() {
+    on_a_thread(|| {
+        for (operation, expected) in [("Backup", DONE), ("Restore", REFUSED)] {
+            let mut cluster = patch_release();
+            let resource = (cluster.scenario.cluster.cluster_kind(), "prod");
+            cluster.request_pause();
+            cluster.patch(resource, lock(operation), LOCK_MANAGER);
+            cluster.ends(UPGRADE, expected);
+            let is_free = cluster.resource()["status"]["operationLock"].is_null();
+            assert_eq!(is_free, expected == DONE, "{operation}");
+        }
+    });
+}
+
+#[test]
+fn an_upgrade_waits_for_the_backup_of_a_running_operator() {
+    on_a_thread(|| {
+        let mut cluster = patch_release();
+        let kind = cluster.scenario.cluster.cluster_kind();
+        cluster.patch((kind, "prod"), lock("Backup"), LOCK_MANAGER);
+        let ends_at = cluster.world.lock().now() + Duration::from_secs(30);
+        cluster.meanwhile = Some(Box::new(move |world| {
+            let now = world.now();
+            let release = json!({ "status": { "operationLock": null } });
+            let key = Key::new(kind, "vault", "prod");
+            now >= ends_at && world.kubernetes.edit(&key, release, LOCK_MANAGER, now)
+        }));
+        cluster.ends(UPGRADE, DONE);
+    });
+}
+
+#[test]
+fn an_upgrade_replaces_the_pods_of_a_restart_that_the_pause_has_stopped() {
+    on_a_thread(|| {
+        let mut cluster = patch_release();
+        cluster.request_pause();
+        let restart = json!({ "spec": {
+            "updateStrategy": { "rollingUpdate": { "partition": 2 } },
+            "template": { "metadata": { "annotations": { "openbao.org/restart-at": "now" } } },
+        } });
+        cluster.patch((Kind::StatefulSet, "prod"), restart, "openbao-operator");
+        cluster.wait(Duration::from_secs(1));
+        cluster.ends(UPGRADE, DONE);
+        assert_eq!(cluster.result().pods.len(), 3);
+    });
+}
+
+#[test]
+fn a_run_sets_the_image_again_after_one_late_write_of_the_operator() {
+    on_a_thread(|| {
+        let mut cluster = patch_release();
+        let key = Key::new(Kind::StatefulSet, "vault", "prod");
+        let old = cluster.stored(Kind::StatefulSet, "prod")["spec"]["template"].clone();
+        cluster.meanwhile = Some(Box::new(move |world| {
+            let now = world.now();
+            let set = world.kubernetes.object(&key).expect("a StatefulSet");
+            let revert = json!({ "spec": { "template": old } });
+            set["spec"]["template"] != old
+                && world.kubernetes.edit(&key, revert, "openbao-operator", now)
+        }));
+        cluster.ends(UPGRADE, DONE);
+    });
+}
