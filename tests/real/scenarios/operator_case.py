@@ -38,6 +38,8 @@ def writing(ctx: Context, cluster: OperatedCluster) -> Iterator[Any]:
     """Write to the cluster during the block, and then check that no write was lost."""
     beside: Any = Beside(cluster, operator=False)
     beside.audit = Audit(ctx.stack, PLAIN_ADMIN)
+    # The watch counts every blue pod as a voter, also after its demotion.
+    beside.led_early = cluster.shape.blue_green
     with beside:
         yield beside
     check(not (problems := beside.problems()), "; ".join(problems))
