@@ -103,7 +103,11 @@ pub(super) async fn run(
             let groups = target
                 .api_group
                 .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]);
-            account.grants(purpose, kind, &reference, &groups, &arguments.subject)
+            let mut grants = account.grants(purpose, kind, &reference, &groups, &arguments.subject);
+            if account.writes_server_role(purpose) {
+                grants.allow_server_role(&Cluster::default_server_account(&reference), &groups);
+            }
+            grants
         };
         if kind != ClusterKind::OpenBaoCluster && purpose != Purpose::Pause {
             let writes = purpose.writes();
@@ -265,6 +269,9 @@ pub(super) fn for_cluster(
     };
     let groups = (conventions.api_groups)(cluster);
     let mut grants = account.grants(purpose, kind, &cluster.reference, &groups, subjects);
+    if cluster.operator.names_pods_in_role() && account.writes_server_role(purpose) {
+        grants.allow_server_role(&cluster.server_account(), &groups);
+    }
     if cluster.operator.authorizes_references() && purpose.writes() {
         grants.allow_references(
             &cluster.reference,
@@ -276,6 +283,11 @@ pub(super) fn for_cluster(
 }
 
 impl Account {
+    /// Whether the account changes the servers' Role under its own identity.
+    fn writes_server_role(&self, purpose: Purpose) -> bool {
+        purpose == Purpose::BlueGreen && self.operator.is_none()
+    }
+
     fn grants(
         &self,
         purpose: Purpose,

@@ -41,7 +41,7 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     let (other, read) = futures::join!(ports.kube.coloured(cluster, other, freshness), async {
         match known {
             Some(known) => known,
-            // Boxed, so that observations without blue/green do not reserve space for six requests.
+            // Boxed, so that observations without blue/green do not reserve space for its requests.
             None => Box::pin(parts(ports, cluster, blue, green))
                 .await
                 .map(Some)
@@ -80,8 +80,7 @@ pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
     ports.kube.hook_job(cluster).await
 }
 
-/// Reads the public Service, the self-init ConfigMap, and the ConfigMaps and PVCs of blue and
-/// green.
+/// Reads the objects that depend on which revision serves, other than the StatefulSets.
 pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     cluster: &Cluster,
@@ -89,8 +88,24 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     green: &Revision,
 ) -> Result<ColourParts, PortError> {
     let kube = ports.kube;
-    let (public_service, self_init, green_config, blue_config, green_volumes, blue_volumes) = futures::try_join!(
+    // The Roles that earlier releases of baoctl printed do not allow this read.
+    let server_role = async {
+        match kube.server_role(cluster).await {
+            Err(error @ PortError::Forbidden(_)) => Ok(Fact::Unknown(error.into())),
+            read => read.map(Fact::Known),
+        }
+    };
+    let (
+        public_service,
+        server_role,
+        self_init,
+        green_config,
+        blue_config,
+        green_volumes,
+        blue_volumes,
+    ) = futures::try_join!(
         kube.public_service(cluster),
+        server_role,
         kube.self_init(cluster),
         kube.config_of(cluster, green),
         kube.config_of(cluster, blue),
@@ -102,6 +117,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
         self_init,
         green_config,
         blue_config,
+        server_role,
         green_volumes,
         blue_volumes,
     })

@@ -14,6 +14,7 @@ use crate::{
             hook::HookJob,
             public_service::PublicService,
             revision::Revision,
+            server_role::ServerRole,
             status::{BlueGreenStatus, PromotionHook},
         },
         cluster::{Cluster, UpgradingReason},
@@ -156,6 +157,8 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         fn self_init(cluster: &Cluster) -> Option<ConfigFile>;
         fn volumes(cluster: &Cluster, revision: &Revision) -> Vec<Volume>;
         fn public_service(cluster: &Cluster) -> Option<PublicService>;
+        fn server_role(cluster: &Cluster) -> Option<ServerRole>;
+        fn allow_labels(cluster: &Cluster, pods: &[PodName], mode: WriteMode) -> ();
         fn room(like: &PodName) -> Room;
         fn hook_job(cluster: &Cluster) -> Option<HookJob>;
         fn make_hook(cluster: &Cluster, hook: &PromotionHook, run: &str, mode: WriteMode) -> ();

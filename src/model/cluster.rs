@@ -15,7 +15,7 @@ use crate::model::{
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
     platform::{OperatorProfile, Platform},
-    rights::Reference,
+    rights::{Reference, ReferenceKind},
     run::{pause::PauseRequest, record::RunRecord},
     version::Version,
 };
@@ -113,6 +113,20 @@ impl Cluster {
             Some(revision) => revision.config_map(name),
             None => format!("{name}-config"),
         }
+    }
+
+    /// The name of the servers' ServiceAccount.
+    pub(crate) fn server_account(&self) -> String {
+        let mut references = self.spec.references.iter();
+        match references.find(|it| it.kind == ReferenceKind::ServiceAccount) {
+            Some(account) => account.name.clone(),
+            None => Self::default_server_account(&self.reference),
+        }
+    }
+
+    /// The name of the servers' ServiceAccount, unless the spec names another.
+    pub(crate) fn default_server_account(cluster: &ClusterRef) -> String {
+        format!("{}-serviceaccount", cluster.name)
     }
 
     /// Returns the blue and green revisions of an unfinished blue/green upgrade, if there is one.

@@ -267,6 +267,11 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
+    /// Returns true if the servers' Role names each pod that they may label (P60).
+    pub(crate) fn names_pods_in_role(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
     /// Returns true if the operator gives green's configuration a longer election timeout (P34).
     pub(crate) fn delays_green_elections(self) -> bool {
         !self.is_since(OperatorGeneration::RecordsTemplate)

@@ -9,6 +9,7 @@ use crate::model::{
         hook::HookJob,
         public_service::PublicService,
         revision::Revision,
+        server_role::ServerRole,
         status::{BlueGreenStatus, PromotionHook},
     },
     cluster::Cluster,
@@ -67,6 +68,17 @@ pub trait Colours {
     /// The public Service with its endpoints; `None` when the cluster has no
     /// such Service.
     async fn public_service(&self, cluster: &Cluster) -> Result<Option<PublicService>, PortError>;
+
+    /// The servers' Role; `None` if no Role restricts them to named pods.
+    async fn server_role(&self, cluster: &Cluster) -> Result<Option<ServerRole>, PortError>;
+
+    /// Adds these pods to the servers' Role.
+    async fn allow_labels(
+        &self,
+        cluster: &Cluster,
+        pods: &[PodName],
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
 
     /// Returns the namespace's remaining quota, and how much of it a copy of the pod `like` needs.
     async fn room(&self, like: &PodName) -> Result<Room, PortError>;

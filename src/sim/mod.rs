@@ -37,6 +37,8 @@ pub mod oracle;
 mod other_user;
 pub mod processes;
 #[cfg(test)]
+mod registration;
+#[cfg(test)]
 pub(crate) mod repair;
 pub mod rng;
 pub mod scenario;

@@ -68,6 +68,9 @@ pub struct World {
     /// The time limit of the simulation.
     pub(super) horizon: SimTime,
     pub(super) still: bool,
+    /// Whether the servers label their pods.
+    #[cfg(test)]
+    pub(super) registers: bool,
     #[cfg(test)]
     pub(crate) repair: super::repair::Environment,
 }
@@ -188,6 +191,8 @@ impl World {
             horizon: SimTime::START + HORIZON,
             still: false,
             #[cfg(test)]
+            registers: false,
+            #[cfg(test)]
             repair: super::repair::Environment::default(),
         }
     }
@@ -280,6 +285,10 @@ impl World {
         let now = self.now;
         self.servers.advance(now);
         self.kubernetes.advance(now, &mut self.servers);
+        #[cfg(test)]
+        if self.registers {
+            self.label_pods();
+        }
         self.lead_clients();
         self.check_replacements();
         if now >= self.link.api_down_until {

@@ -2,7 +2,7 @@
 
 use http::{Method, Request};
 use hyper::body::Bytes;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     ground_truth::tag,
@@ -153,10 +153,17 @@ impl World {
                 .effects(request, view, before)
                 .iter()
                 .all(|it| matches!(it, WriteEffect::Partition { .. }));
-        if is_pause || path.ends_with("/serviceaccounts") || only_annotates_pod(request) {
+        // Under `--maintenance-override`, a run also deletes the account that it has created.
+        let is_account = path.ends_with("/serviceaccounts")
+            || path.ends_with(&format!(
+                "/serviceaccounts/{}-upgrade-serviceaccount",
+                self.cluster
+            ));
+        if is_pause || is_account || only_annotates_pod(request) {
             return;
         }
-        let conditional = is_conditional(request) || makes(request, before);
+        let conditional =
+            is_conditional(request) || makes(request, before) || ends_maintenance(request);
         let now = self.now();
         self.oracle.allow_discarding(self.disposable_sets());
         for effect in self.effects(request, view, before) {
@@ -380,6 +387,15 @@ fn is_conditional(request: &Request<Bytes>) -> bool {
             .is_some_and(|ops| ops.iter().any(|op| op["op"] == "test"))
 }
 
+/// Whether a write only removes the annotations of `--maintenance-override`, which no decision
+/// depends on.
+fn ends_maintenance(request: &Request<Bytes>) -> bool {
+    let removed =
+        json!({ "openbao.org/maintenance": null, "baoctl.openbao.org/maintenance": null });
+    serde_json::from_slice::<Value>(request.body())
+        .is_ok_and(|body| body == json!({ "metadata": { "annotations": removed } }))
+}
+
 /// An annotation of a pod restarts nothing, so a command writes it without the Lease.
 fn only_annotates_pod(request: &Request<Bytes>) -> bool {
     let body = serde_json::from_slice::<Value>(request.body()).unwrap_or_default();
@@ -391,8 +407,6 @@ fn only_annotates_pod(request: &Request<Bytes>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

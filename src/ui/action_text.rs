@@ -61,6 +61,7 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         | Action::Unhold { .. }
         | Action::ResetProgress
         | Action::HoldUpgrade
+        | Action::AllowLabels { .. }
             if !verbose =>
         {
             return None;
@@ -106,6 +107,9 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
             format!("phase set to {phase}")
         }
         Action::EmptySelfInit => "self-init configuration cleared".to_owned(),
+        Action::AllowLabels { revision } => {
+            format!("pods of green ({revision}) added to the servers' Role")
+        }
         Action::CreateConfig { revision } => format!("ConfigMap of green ({revision}) created"),
         Action::WriteVoterConfig { revision } => {
             format!("ConfigMap of green ({revision}) updated: servers now join as voters")

@@ -180,7 +180,7 @@ async fn open_session_with(
         Access {
             own: own.clone(),
             locked,
-            maintenance_override: false,
+            maintenance_override: request.change.lock.maintenance_override,
         },
         Rc::new(clock.clone()),
     )?;
@@ -195,7 +195,7 @@ async fn open_session_with(
         in_cluster: false,
         own,
         operator,
-        maintenance: false,
+        maintenance: request.change.lock.maintenance_override,
         request_timeout: limit,
         first_reads,
     };

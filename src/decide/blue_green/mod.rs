@@ -18,6 +18,7 @@ mod phase;
 mod public_service;
 mod replicas;
 mod retention;
+mod server_role;
 mod sides;
 mod unsafe_to_stop;
 
@@ -42,6 +43,7 @@ use crate::model::{
 };
 
 pub(super) use self::retention::{disown_commands, must_retain};
+pub(super) use self::server_role::allow_labels;
 pub(super) use self::unsafe_to_stop::is_changing_over;
 
 /// Decides the next step, once this run controls the cluster.
@@ -85,6 +87,11 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
     // Route clients to the leader first, even if green is incomplete.
     if let Some(decision) = public_service::led(world, cluster) {
         return decision;
+    }
+    if !world.history.is_role_refused
+        && let Some(action) = allow_labels(world.run, world.observed)
+    {
+        return Decision::Act(action);
     }
     if !sides.back
         && let Some(decision) = green::made(world, cluster, &sides)

@@ -18,6 +18,8 @@ pub(crate) fn steps(
     run: &RunRecord,
     resume: &Command,
 ) -> Vec<NextStep> {
+    // A green pod is a copy of a blue one, so it lacks only labels that its server could not set.
+    let is_green = halt.reason == HaltReason::ServiceMismatch && run.blue_green.is_some();
     let fix = match (halt.reason, &halt.pod) {
         (HaltReason::NotInitialized, _) => {
             "Do not initialize this server. Check that its Raft path and volume are the previous \
@@ -28,6 +30,10 @@ pub(crate) fn steps(
             "Restore the previous node ID setting: server.ha.raft.setNodeId in the Helm chart, \
              BAO_RAFT_NODE_ID, or node_id in the storage stanza"
         }
+        (_, Some(_)) if is_green => {
+            "Check the pod's log for errors of service_registration. The Role of its \
+             ServiceAccount must allow the server to patch this pod"
+        }
         (_, Some(_)) => {
             "Restore the label in the template, or service_registration \"kubernetes\" if the \
              label starts with openbao-"
@@ -37,7 +43,7 @@ pub(crate) fn steps(
     let mut steps = vec![NextStep::note(fix)];
     // The user must delete the pod: a run cannot replace one that is not Ready or that already
     // matches its template.
-    steps.extend(halt.pod.iter().map(|pod| {
+    steps.extend(halt.pod.iter().filter(|_| !is_green).map(|pod| {
         let command = Command::kubectl(&cluster.namespace, "delete pod").arg(pod);
         NextStep::run("After the fix, recreate the pod", command)
     }));

@@ -112,6 +112,8 @@ pub struct History {
     pub identities: BTreeMap<String, Option<Identity>>,
     /// The result of the latest read of the Services, if the run checks any.
     pub services: Option<Fact<Vec<Service>>>,
+    /// Whether this process was refused a change to the servers' Role that the run can do without.
+    pub is_role_refused: bool,
     /// The number of leader changes observed.
     pub leader_moves: u32,
 }
@@ -322,6 +324,7 @@ impl History {
             | Action::WritePhase { .. }
             | Action::EmptySelfInit
             | Action::CreateConfig { .. }
+            | Action::AllowLabels { .. }
             | Action::WriteVoterConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::RunHook { .. }

@@ -2,7 +2,7 @@
 
 use crate::{
     decide::{
-        blue_green::must_retain,
+        blue_green::{allow_labels, must_retain},
         facts::{
             leadership,
             start_steps_done::{is_declared, is_locked, is_recorded, seen},
@@ -14,6 +14,7 @@ use crate::{
             blue_green_run::{BlueGreenRun, Until},
             colour_parts::ColourParts,
             hook::HookJob,
+            server_role::ServerRole,
             status::PromotionHook,
         },
         kubernetes::{volume::Volume, workload::Workload},
@@ -138,10 +139,15 @@ impl<'a> Draft<'a> {
                  cluster",
                 format!("configmap/{}-config-init config.hcl", self.cluster),
             );
+            let role = allow_labels(run, self.observed)
+                .and(self.observed.cluster.known())
+                .map_or_default(|it| {
+                    format!("role/{} rules, ", ServerRole::name_of(&it.server_account()))
+                });
             self.write(
                 &format!("create green with {} non-voter pods", run.target.replicas),
                 format!(
-                    "configmap/{}, statefulset/{green}",
+                    "{role}configmap/{}, statefulset/{green}",
                     colours.green.config_map(self.cluster)
                 ),
             );

@@ -3,7 +3,7 @@
 
 use crate::{
     decide::{
-        blue_green::must_retain,
+        blue_green::{allow_labels, must_retain},
         facts::downtime,
         operator::{published_progress::blocks_target, rendering},
         steps::chart_partition,
@@ -216,7 +216,7 @@ fn creation_of_green(
     observed: &Observation,
 ) -> Vec<Action> {
     let parts = observed.colour_parts.known().and_then(Option::as_ref);
-    let mut writes = Vec::new();
+    let mut writes = Vec::from_iter(allow_labels(run, observed));
     if parts.is_some_and(ColourParts::founds) {
         writes.push(Action::EmptySelfInit);
     }

@@ -10,7 +10,7 @@ use crate::model::{
     survey::{DryRun, Permission},
 };
 
-use super::{Preflight, evaluate_fact, print_role, services, workload};
+use super::{Preflight, evaluate_fact, green_services, print_role, services, workload};
 
 pub(super) fn permissions(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::KubePermissions;
@@ -101,7 +101,7 @@ pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
                 }
             )
         );
-        if other_order {
+        if other_order || green_services::is_reported(action, answer) {
             continue;
         }
         match answer {

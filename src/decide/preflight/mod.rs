@@ -15,6 +15,7 @@ mod disruption_budget;
 pub(crate) mod doubt;
 mod evaluate;
 mod excuse;
+mod green_services;
 pub(crate) mod idle;
 mod intent;
 mod lock_out;

@@ -1,6 +1,6 @@
 //! Checks of the Services that clients use.
 
-use super::{Preflight, print_role};
+use super::{Preflight, green_services, print_role};
 use crate::{
     decide::{
         facts::downtime,
@@ -10,7 +10,7 @@ use crate::{
         check::{CheckId, finding::Finding},
         config::server_config::Server,
         fact::Fact,
-        kubernetes::service::{ACTIVE_LABEL, Service, TrackedService},
+        kubernetes::service::{ACTIVE_LABEL, Service, TrackedService, is_set_by_server},
         survey::{Permission, Survey},
     },
 };
@@ -63,6 +63,9 @@ pub(super) fn selectors(preflight: &Preflight<'_>) -> Finding {
             "Restore the setting. If clients do not use this Service, pass --ignore-check {CHECK}"
         ));
     }
+    if let Some(finding) = green_services::check_labels(preflight, &tracked) {
+        return finding;
+    }
     let names: Vec<&str> = tracked.iter().map(|it| it.name.as_str()).collect();
     if names.is_empty() {
         return Finding::skipped(CHECK, "no Service reaches the leader");
@@ -94,7 +97,7 @@ fn missing_label(tracked: &TrackedService, service: &Service, server: &Server) -
     let mut keys = tracked.matched.iter().chain(&tracked.present);
     keys.find_map(|key| {
         let value = service.selector.get(key)?;
-        if key.starts_with("openbao-") && !server.next_labels.contains_key(key) {
+        if is_set_by_server(key) && !server.next_labels.contains_key(key) {
             let cause =
                 "the new configuration has no service_registration \"kubernetes\" to set it";
             return (!may_be_registered).then(|| format!("{}, and {cause}", selects(key)));

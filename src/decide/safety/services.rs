@@ -75,6 +75,12 @@ pub(crate) fn are_tracked(run: &RunRecord) -> bool {
     !run.services.is_empty() && !run.waivers.contains(&Waiver::IgnoreCheck(CHECK))
 }
 
+/// Whether the run cannot finish unless the new servers label their own pods.
+pub(crate) fn need_server_labels(run: &RunRecord) -> bool {
+    let mut services = run.services.iter();
+    are_tracked(run) && services.any(|it| it.find_server_label().is_some())
+}
+
 fn last_read(history: &History) -> Result<&[Service], Blocker> {
     let why = match &history.services {
         Some(Fact::Known(services)) => return Ok(services),

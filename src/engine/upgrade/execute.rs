@@ -153,6 +153,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             Action::WritePhase { .. }
             | Action::EmptySelfInit
             | Action::CreateConfig { .. }
+            | Action::AllowLabels { .. }
             | Action::WriteVoterConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::RunHook { .. }

@@ -47,6 +47,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 let file = known(parts.self_init.as_ref(), "the self-init configuration")?;
                 kube.empty_self_init(file, mode).await?;
             }
+            Action::AllowLabels { revision } => {
+                let pods = revision.pods(&cluster.reference.name, run.target.replicas);
+                kube.allow_labels(cluster, &pods, mode).await?;
+            }
             Action::CreateConfig { revision } => {
                 let text = green_config(cluster, colours, parts)?;
                 kube.make_config(cluster, revision, &text, mode).await?;

@@ -15,6 +15,7 @@ use crate::{
         safety::{
             irreversible,
             pod_deletion::{ClaimAtRisk, PodDeletion},
+            services,
         },
     },
     engine::{Bao, Kube, lease::Ownership, lease_state::Fence, stop::unless},
@@ -251,6 +252,13 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 why: why.clone(),
                 conflict: false,
             });
+            return Ok(());
+        }
+        if matches!(action, Action::AllowLabels { .. })
+            && matches!(error, PortError::Forbidden(_) | PortError::Denied { .. })
+            && !services::need_server_labels(&self.run)
+        {
+            run_state.history.is_role_refused = true;
             return Ok(());
         }
         if matches!(action, Action::TakeSnapshot { .. }) {

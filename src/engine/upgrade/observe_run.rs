@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// How long to cache the blue/green Service, ConfigMaps and PVCs. No watch covers them, and reading
-/// them takes six requests. They are also read again after each action, and by each observation
+/// them takes several requests. They are also read again after each action, and by each observation
 /// that bypasses the watch cache.
 const PARTS_AGE: Duration = Duration::from_secs(10);
 

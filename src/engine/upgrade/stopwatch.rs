@@ -66,6 +66,7 @@ impl Stopwatch {
             | Action::WritePhase { .. }
             | Action::EmptySelfInit
             | Action::CreateConfig { .. }
+            | Action::AllowLabels { .. }
             | Action::WriteVoterConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::ChangeMember { .. }

@@ -30,6 +30,7 @@ use crate::{
             hook::HookJob,
             public_service::PublicService,
             revision::Revision,
+            server_role::ServerRole,
             status::{BlueGreenStatus, PromotionHook},
         },
         cluster::Cluster,
@@ -149,6 +150,19 @@ impl<C: Clock + 'static> Colours for Kube<C> {
             .list::<EndpointSlice>("endpointslices", &selector)
             .await?;
         public_service::parse(&service, &slices).map(Some)
+    }
+
+    async fn server_role(&self, cluster: &Cluster) -> Result<Option<ServerRole>, PortError> {
+        self.read_server_role(cluster).await
+    }
+
+    async fn allow_labels(
+        &self,
+        cluster: &Cluster,
+        pods: &[PodName],
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        self.extend_server_role(cluster, pods, mode).await
     }
 
     async fn room(&self, like: &PodName) -> Result<Room, PortError> {

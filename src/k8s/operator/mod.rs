@@ -17,6 +17,7 @@ mod references;
 mod role_bindings;
 mod run_store;
 pub(super) mod schema;
+mod server_role;
 pub(super) mod status;
 pub(super) mod status_field_owners;
 pub(super) mod status_writes;

@@ -8,12 +8,14 @@ use crate::model::{
         green::{self, GreenError},
         public_service::PublicService,
         revision::Revision,
+        server_role::ServerRole,
     },
     cluster::Cluster,
+    fact::Fact,
     kubernetes::volume::Volume,
 };
 
-/// The Service, ConfigMaps and volumes as observed at one point in a blue/green run.
+/// The Services, Role, ConfigMaps and volumes as observed at one point in a blue/green run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ColourParts {
@@ -27,6 +29,9 @@ pub struct ColourParts {
     pub green_config: Option<ConfigFile>,
     /// Blue's configuration.
     pub blue_config: Option<ConfigFile>,
+    /// The servers' Role, or `None` if no Role restricts them to named pods. It is unknown if the
+    /// user may not read it.
+    pub server_role: Fact<Option<ServerRole>>,
     /// Green's volumes.
     pub green_volumes: Vec<Volume>,
     /// Blue's volumes.

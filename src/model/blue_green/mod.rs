@@ -7,4 +7,5 @@ pub mod green;
 pub mod hook;
 pub mod public_service;
 pub mod revision;
+pub mod server_role;
 pub mod status;

@@ -10,6 +10,11 @@ use crate::model::{kubernetes::workload::Labels, names::PodRef};
 /// `"false"` on the others.
 pub(crate) const ACTIVE_LABEL: &str = "openbao-active";
 
+/// Whether a server sets this label on its own pod, through service registration.
+pub(crate) fn is_set_by_server(label: &str) -> bool {
+    label.starts_with("openbao-")
+}
+
 /// A Service with its endpoints.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Service {
@@ -54,4 +59,12 @@ pub struct TrackedService {
     /// `openbao-active`, have different values on different pods.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub present: Vec<String>,
+}
+
+impl TrackedService {
+    /// A label in the selector that a server sets on its own pod.
+    pub(crate) fn find_server_label(&self) -> Option<&String> {
+        let mut labels = self.matched.iter().chain(&self.present);
+        labels.find(|it| is_set_by_server(it))
+    }
 }

@@ -3,8 +3,11 @@
 use std::collections::BTreeSet;
 
 use crate::model::{
-    blue_green::revision::hex_digest, config::setting::ConfigSources, names::ClusterRef,
-    platform::ApiGroup, trial,
+    blue_green::{revision::hex_digest, server_role::ServerRole},
+    config::setting::ConfigSources,
+    names::ClusterRef,
+    platform::ApiGroup,
+    trial,
 };
 
 use super::{ClusterKind, Object, Purpose, Reference, Role, Rule, Subject};
@@ -131,6 +134,39 @@ impl Grants {
             verbs: vec!["patch", "delete"],
             why: vec!["to clean up the ServiceAccount that baoctl created for the login"],
         });
+    }
+
+    /// Adds what lets a blue/green run add green's pods to the Role of the servers' `account`.
+    ///
+    /// Kubernetes accepts a change to a Role only from a user who has all of its permissions, and
+    /// green's names depend on the target version. The alternative, `escalate`, would let the user
+    /// give the servers any permission in the namespace.
+    pub(crate) fn allow_server_role(&mut self, account: &str, groups: &[ApiGroup]) {
+        const HELD: &str = "to change the servers' Role, which has this permission";
+        let rules = &mut self.roles[0].rules;
+        rules.push(Rule {
+            group: "rbac.authorization.k8s.io",
+            resource: "roles",
+            objects: vec![ServerRole::name_of(account)],
+            verbs: vec!["get", "patch"],
+            why: vec!["to let green's servers label their pods"],
+        });
+        rules.push(Rule {
+            group: "",
+            resource: "pods",
+            objects: Vec::new(),
+            verbs: vec!["update", "patch"],
+            why: vec![HELD],
+        });
+        if groups.contains(&ApiGroup::KubeBao) {
+            rules.push(Rule {
+                group: "admission.kubebao.org",
+                resource: "podregistrations",
+                objects: vec![account.to_owned()],
+                verbs: vec!["register-pod"],
+                why: vec![HELD],
+            });
+        }
     }
 
     /// Adds what `--step-down-via job` requires.

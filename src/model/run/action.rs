@@ -127,6 +127,11 @@ pub enum Action {
     /// Empty the ConfigMap with OpenBao's self-initialization settings, so that no green pod
     /// initializes a separate cluster. The operator restores the settings once it is unpaused.
     EmptySelfInit,
+    /// Add green's pods to the Role with which the servers label their own pods.
+    AllowLabels {
+        /// The revision of the new (green) servers, which is part of their object names.
+        revision: Revision,
+    },
     /// Create the green ConfigMap.
     CreateConfig {
         /// The revision of the new (green) servers, which is part of their object names.

@@ -60,6 +60,9 @@ impl fmt::Display for Action {
                 None => f.write_str("write the phase"),
             },
             Self::EmptySelfInit => f.write_str("clear the self-init configuration"),
+            Self::AllowLabels { revision } => {
+                write!(f, "add the pods of {revision} to the servers' Role")
+            }
             Self::CreateConfig { revision } => write!(f, "create the ConfigMap of {revision}"),
             Self::WriteVoterConfig { revision } => {
                 write!(f, "write the voter configuration of {revision}")

@@ -23,7 +23,7 @@ pub enum Lock {
     /// The admission lock of operators before 0.4.
     #[serde(rename = "before0.4", alias = "january")]
     Before0_4,
-    /// The admission lock of operators from 0.4. It also covers PodDisruptionBudgets,
+    /// The admission lock of operators from 0.4. It also covers PodDisruptionBudgets, Roles,
     /// ServiceAccounts and PersistentVolumeClaims, accepts the verb `maintenance`, and reserves the
     /// annotation `openbao.org/owner-uid`.
     #[serde(rename = "since0.4", alias = "today")]
@@ -55,6 +55,18 @@ impl Kubernetes {
     ) -> Result<(), Refusal> {
         if terms.skips_admission {
             return Ok(());
+        }
+        if let (Kind::Role, Some(role)) = (attempt.kind, attempt.new)
+            && !self.rights.holds_all(terms.caller, role)
+        {
+            let message = format!(
+                "{} {:?} is forbidden: user {:?} is attempting to grant RBAC permissions not \
+                 currently held",
+                attempt.kind.resource(),
+                attempt.name,
+                terms.caller.user
+            );
+            return Err(Refusal::new(403, message));
         }
         if !self.lock.is_off() {
             let metadata = &attempt.old.or(attempt.new).unwrap_or(&Value::Null)["metadata"];
@@ -108,7 +120,10 @@ impl Lock {
         ) || (self != Self::Before0_4
             && matches!(
                 attempt.kind,
-                Kind::PodDisruptionBudget | Kind::ServiceAccount | Kind::PersistentVolumeClaim
+                Kind::PodDisruptionBudget
+                    | Kind::ServiceAccount
+                    | Kind::PersistentVolumeClaim
+                    | Kind::Role
             ));
         if self == Self::Off || !covered {
             return Ok(());

@@ -144,6 +144,41 @@ impl Rights {
         granted && self.allows(caller, verb, resource)
     }
 
+    /// Whether the caller has every permission of a Role, as Kubernetes requires of its writer.
+    pub(super) fn holds_all(&self, caller: &Caller, role: &Value) -> bool {
+        let namespace = role["metadata"]["namespace"].as_str().unwrap_or_default();
+        let holds = |rule: &Value| {
+            // A rule without names covers every object, like a request without a name.
+            let list = |field: &str| match rule[field].as_array() {
+                Some(all) => all.iter().filter_map(Value::as_str).collect(),
+                None => vec![""],
+            };
+            let [groups, resources, verbs, names] =
+                ["apiGroups", "resources", "verbs", "resourceNames"].map(list);
+            let is_held = |group, resource, verb, name| {
+                let asked = Asked {
+                    group,
+                    resource,
+                    verb,
+                    namespace,
+                    name,
+                };
+                self.grants(caller, asked)
+            };
+            groups.iter().all(|group| {
+                resources.iter().all(|resource| {
+                    let mut verbs = verbs.iter();
+                    verbs.all(|verb| {
+                        names
+                            .iter()
+                            .all(|name| is_held(group, resource, verb, name))
+                    })
+                })
+            })
+        };
+        role["rules"].as_array().into_iter().flatten().all(holds)
+    }
+
     /// The caller's rules in a namespace. RBAC cannot express a denial, so with one they are not listed, as
     /// with a webhook authorizer.
     pub(super) fn listed(&self, caller: &Caller, namespace: &str) -> Option<Vec<Value>> {

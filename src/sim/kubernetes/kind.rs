@@ -51,6 +51,8 @@ pub enum Kind {
     KubebaoCluster,
     /// OpenBaoRestore in the API group `kubebao.org`.
     KubebaoRestore,
+    /// Role. The object grants nothing to a caller.
+    Role,
 }
 
 /// A kind's names, API group, version and scope.
@@ -90,7 +92,7 @@ const POLICIES: &str = "validatingadmissionpolicies";
 
 /// Indexed by `Kind`, so the rows must be in the same order as its variants.
 #[rustfmt::skip]
-static FACTS: [Facts; 24] = [
+static FACTS: [Facts; 25] = [
     facts(Kind::OpenBaoCluster, "OpenBaoCluster", BAO, "v1alpha1", "openbaoclusters", true),
     facts(Kind::OpenBaoRestore, "OpenBaoRestore", BAO, "v1alpha1", "openbaorestores", true),
     facts(Kind::StatefulSet, "StatefulSet", "apps", "v1", "statefulsets", true),
@@ -115,6 +117,7 @@ static FACTS: [Facts; 24] = [
     facts(Kind::EndpointSlice, "EndpointSlice", "discovery.k8s.io", "v1", "endpointslices", true),
     facts(Kind::KubebaoCluster, "OpenBaoCluster", KUBEBAO, "v1alpha1", "openbaoclusters", true),
     facts(Kind::KubebaoRestore, "OpenBaoRestore", KUBEBAO, "v1alpha1", "openbaorestores", true),
+    facts(Kind::Role, "Role", "rbac.authorization.k8s.io", "v1", "roles", true),
 ];
 
 impl Kind {

@@ -11,14 +11,14 @@ use super::{
     rendering,
 };
 use crate::sim::{
-    manifests::{rendered_colour, rendered_public_service},
+    manifests::{objects::Objects, rendered_colour, rendered_public_service},
     scenario::Shape,
 };
 
 /// The phases in which the public Service selects green, and no StatefulSet is rendered.
 const GREEN_SERVES: [&str; 2] = ["DemotingBlue", "Cleanup"];
 
-/// Applies the public Service, and the objects of the revision that the status reports as blue.
+/// Applies the public Service, the servers' Role, and the objects of the revision that the status reports as blue.
 pub(super) fn render(
     client: &mut Client<'_>,
     shape: &Shape,
@@ -35,6 +35,14 @@ pub(super) fn render(
     let serves = serves.unwrap_or(&blue).to_owned();
     if let Some(public_service) = rendered_public_service(shape, &serves) {
         apply(client, "/api/v1", "services", &public_service)?;
+    }
+    if shape.profile().since_0_4 {
+        let revisions: Vec<&str> = [blue.as_str()]
+            .into_iter()
+            .chain(says("greenRevision"))
+            .collect();
+        let role = Objects { shape }.server_role(&revisions);
+        apply(client, "/apis/rbac.authorization.k8s.io/v1", "roles", &role)?;
     }
     for mut object in rendered_colour(shape, &blue) {
         if object["kind"] == "ConfigMap" {

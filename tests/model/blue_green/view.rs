@@ -343,6 +343,7 @@ impl Fixed {
                     })
                     .collect(),
             }),
+            server_role: Fact::Known(None),
             self_init: None,
             green_config: config(Colour::Green),
             blue_config: config(Colour::Blue),

@@ -92,6 +92,7 @@ impl Stage {
             self_init: Some(file("prod-config-init", "initialize \"kv\" {}")),
             green_config: None,
             blue_config: Some(file("blue", CONFIG)),
+            server_role: Fact::Known(None),
             green_volumes: Vec::new(),
             blue_volumes: volumes(&blue),
         }));

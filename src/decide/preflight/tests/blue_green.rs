@@ -29,6 +29,7 @@ fn with_blue_green(f: &mut Healthy) {
     f.world.cluster().spec.blue_green = true;
     f.world.observed.colour_parts = Fact::Known(Some(ColourParts {
         public_service: None,
+        server_role: Fact::Known(None),
         self_init: None,
         green_config: None,
         blue_config: None,

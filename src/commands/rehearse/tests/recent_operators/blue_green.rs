@@ -1,0 +1,134 @@
+//! What the operator would do beside a blue/green upgrade, if it were not paused.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::{Cluster, DONE, REFUSED, cluster, on_a_thread};
+use crate::{
+    commands::{
+        rbac::{Account, for_cluster},
+        rehearse::process::USER,
+    },
+    model::{
+        check::finding::Verdict,
+        rights::{Purpose, Rule},
+    },
+    sim::kubernetes::{Key, Kind},
+};
+
+const UPGRADE: &str = "baoctl upgrade bluegreen prod -n vault --to 2.6.2";
+const SELECTORS: &str = "service.selectors";
+
+fn blue_green(shape: &str) -> Cluster {
+    let shape = format!("strategy: blueGreen, {shape}");
+    cluster("0.7", ("2.6.1", "2.6.2"), &shape)
+}
+
+/// A cluster with the operator's metrics Service, which selects the leader.
+fn with_metrics() -> Cluster {
+    let cluster = blue_green("");
+    cluster.world.lock().start_registration();
+    cluster.copy_public_service("prod-metrics", |it| {
+        it["spec"]["selector"] = json!({ "openbao.org/cluster": "prod", "openbao-active": "true" });
+    });
+    cluster
+}
+
+impl Cluster {
+    fn copy_public_service(&self, name: &str, edit: impl FnOnce(&mut Value)) {
+        let public = self.stored(Kind::Service, "prod-public");
+        let mut copy = json!({ "apiVersion": "v1", "kind": "Service", "spec": public["spec"] });
+        for field in ["namespace", "labels", "ownerReferences"] {
+            copy["metadata"][field] = public["metadata"][field].clone();
+        }
+        copy["metadata"]["name"] = json!(name);
+        edit(&mut copy);
+        let mut world = self.world.lock();
+        let now = world.now();
+        world.kubernetes.insert(copy, "openbao-operator", now);
+        drop(world);
+        self.wait(Duration::from_secs(1));
+    }
+
+    /// Whether a Service has endpoints, and all of them are pods of this StatefulSet.
+    fn routes_to(&self, service: &str, set: &str) -> bool {
+        let world = self.world.lock();
+        let pods = world
+            .kubernetes
+            .endpoints(&Key::new(Kind::Service, "vault", service));
+        !pods.is_empty() && pods.iter().all(|it| it.starts_with(set))
+    }
+
+    /// Limits the user to the printed Role for `--maintenance-override`, with only the rules that
+    /// `keeps` selects.
+    fn bind_printed_role(&mut self, keeps: fn(&Rule) -> bool) {
+        let account = Account {
+            maintenance: true,
+            ..Account::default()
+        };
+        for mut role in for_cluster(&self.discovered(), Purpose::BlueGreen, &account, &[]).roles {
+            role.rules.retain(keeps);
+            self.world.lock().kubernetes.bind_role(USER, role);
+        }
+    }
+}
+
+/// The Role of baoctl 0.9.0, and one whose user may change Roles but lacks a permission of this one.
+const INCOMPLETE_ROLES: [fn(&Rule) -> bool; 2] = [
+    |it| it.resource != "roles",
+    |it| it.resource != "podregistrations",
+];
+
+#[test]
+fn a_service_that_selects_the_leader_reaches_green_with_the_printed_role() {
+    on_a_thread(|| {
+        let mut cluster = with_metrics();
+        cluster.bind_printed_role(|_| true);
+        cluster.ends(&format!("{UPGRADE} --maintenance-override"), DONE);
+        assert!(cluster.routes_to("prod-metrics", &cluster.world_voters()));
+        let role = cluster.stored(Kind::Role, "prod-serviceaccount-role");
+        assert!(role["metadata"]["annotations"]["openbao.org/maintenance"].is_null());
+        cluster.assert_at_rest("2.6.2");
+    });
+}
+
+#[test]
+#[ignore = "long"]
+fn impersonation_needs_no_permission_of_its_own_on_the_servers_role() {
+    on_a_thread(|| {
+        let mut cluster = with_metrics();
+        cluster.world.lock().kubernetes.deny(USER, "*", "roles");
+        cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
+        assert!(cluster.routes_to("prod-metrics", &cluster.world_voters()));
+    });
+}
+
+#[test]
+fn an_upgrade_is_refused_if_a_service_needs_labels_that_green_cannot_set() {
+    on_a_thread(|| {
+        for keeps in INCOMPLETE_ROLES {
+            let mut cluster = with_metrics();
+            cluster.bind_printed_role(keeps);
+            cluster.ends(&format!("{UPGRADE} --maintenance-override"), REFUSED);
+            let finding = cluster.finding(SELECTORS);
+            assert_eq!(finding.verdict, Verdict::Fail);
+            assert!(finding.message.contains("prod-metrics"), "{finding:?}");
+            assert_eq!(cluster.record(), None);
+        }
+    });
+}
+
+#[test]
+#[ignore = "long"]
+fn an_earlier_role_still_upgrades_a_cluster_whose_services_need_no_labels() {
+    on_a_thread(|| {
+        for keeps in INCOMPLETE_ROLES {
+            let mut cluster = blue_green("");
+            cluster.bind_printed_role(keeps);
+            cluster.ends(&format!("{UPGRADE} --maintenance-override"), DONE);
+            assert_eq!(cluster.finding(SELECTORS).verdict, Verdict::Warn);
+            cluster.assert_at_rest("2.6.2");
+        }
+    });
+}

@@ -1,0 +1,72 @@
+//! Whether the Services that reach blue's leader will also reach green's.
+
+use super::{Preflight, print_role};
+use crate::{
+    decide::safety::services::CHECK,
+    model::{
+        blue_green::server_role::ServerRole,
+        check::finding::Finding,
+        kubernetes::service::{ACTIVE_LABEL, TrackedService},
+        run::action::Action,
+        survey::DryRun,
+    },
+};
+
+/// Whether [`check_labels`] reports this dry run, because only some runs need the write.
+pub(super) fn is_reported(action: &Action, answer: &DryRun) -> bool {
+    matches!(action, Action::AllowLabels { .. })
+        && matches!(answer, DryRun::Forbidden { .. } | DryRun::Denied { .. })
+}
+
+/// Returns a finding if green's servers could not label their pods. It stops the run only if a
+/// Service needs those labels, so that the Roles of earlier releases keep working.
+pub(super) fn check_labels(
+    preflight: &Preflight<'_>,
+    tracked: &[TrackedService],
+) -> Option<Finding> {
+    let why = explain_missing_labels(preflight)?;
+    let account = preflight.survey.observed.cluster.known()?.server_account();
+    let cause = format!(
+        "green's servers cannot label their pods, because baoctl cannot add the pods to Role {}",
+        ServerRole::name_of(&account)
+    );
+    let mut services = tracked.iter();
+    let finding = match services.find_map(|it| Some((&it.name, it.find_server_label()?))) {
+        Some((service, label)) => Finding::fail(
+            CHECK,
+            format!("Service {service} selects pods by the label {label}, but {cause}: {why}"),
+        ),
+        None => Finding::warn(CHECK, format!("until the run ends, {cause}: {why}"))
+            .remedy("The upgrade can run, because no Service selects those labels"),
+    };
+    Some(finding.steps([print_role(preflight)]))
+}
+
+/// Why the run cannot add green's pods to the servers' Role, if it has to.
+fn explain_missing_labels<'a>(preflight: &Preflight<'a>) -> Option<&'a str> {
+    let Preflight { run, survey, .. } = *preflight;
+    let green = &run.blue_green.as_ref()?.green;
+    let mut refusal = None;
+    for (action, answer) in &survey.dry_runs {
+        match answer {
+            DryRun::Accepted | DryRun::Untried { .. } => {}
+            // Another check explains that, and its remedy also covers this write.
+            _ if !is_reported(action, answer) => return None,
+            DryRun::Forbidden { message } | DryRun::Denied { message, .. } => {
+                refusal = Some(message.as_str());
+            }
+        }
+    }
+    let observed = &survey.observed;
+    let pods = green.pods(&preflight.intent.cluster.name, run.target.replicas);
+    let has_labels = pods.iter().all(|name| {
+        let pod = observed.pod(name);
+        pod.is_some_and(|it| it.labels.contains_key(ACTIVE_LABEL))
+    });
+    if run.abandoned.is_some() || has_labels {
+        return None;
+    }
+    // The operator has added the pods for an upgrade that it began.
+    let role = &observed.colour_parts.known()?.as_ref()?.server_role;
+    refusal.or(role.unknown().filter(|_| !run.took_over))
+}
