@@ -97,6 +97,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     };
     let (
         public_service,
+        other_services,
         server_role,
         self_init,
         green_config,
@@ -105,6 +106,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
         blue_volumes,
     ) = futures::try_join!(
         kube.public_service(cluster),
+        kube.other_services(cluster),
         server_role,
         kube.self_init(cluster),
         kube.config_of(cluster, green),
@@ -114,6 +116,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
     )?;
     Ok(ColourParts {
         public_service,
+        other_services,
         self_init,
         green_config,
         blue_config,

@@ -157,6 +157,7 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         fn self_init(cluster: &Cluster) -> Option<ConfigFile>;
         fn volumes(cluster: &Cluster, revision: &Revision) -> Vec<Volume>;
         fn public_service(cluster: &Cluster) -> Option<PublicService>;
+        fn other_services(cluster: &Cluster) -> Vec<PublicService>;
         fn server_role(cluster: &Cluster) -> Option<ServerRole>;
         fn allow_labels(cluster: &Cluster, pods: &[PodName], mode: WriteMode) -> ();
         fn room(like: &PodName) -> Room;

@@ -69,6 +69,9 @@ pub trait Colours {
     /// such Service.
     async fn public_service(&self, cluster: &Cluster) -> Result<Option<PublicService>, PortError>;
 
+    /// The other Services that the cluster owns and that select a revision, without their endpoints.
+    async fn other_services(&self, cluster: &Cluster) -> Result<Vec<PublicService>, PortError>;
+
     /// The servers' Role; `None` if no Role restricts them to named pods.
     async fn server_role(&self, cluster: &Cluster) -> Result<Option<ServerRole>, PortError>;
 
@@ -120,7 +123,7 @@ pub trait Colours {
         mode: WriteMode,
     ) -> Result<Option<String>, PortError>;
 
-    /// Points the public Service at a revision. Conditional on the resourceVersion of
+    /// Points one of the operator's Services at a revision. Conditional on the resourceVersion of
     /// `public_service`.
     async fn move_public_service(
         &self,

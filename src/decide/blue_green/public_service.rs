@@ -1,4 +1,5 @@
 //! Points the public Service, which clients use, at the side (blue or green) that has the leader.
+//! The operator's other Services that select a revision move with it (`docs/facts/operator.md` P61).
 //! The incoming side is green in an upgrade and blue in a rollback; the other side is outgoing.
 
 use super::sides::{Side, Sides};
@@ -64,10 +65,7 @@ fn has_stepped_down(world: &World<'_>, falling: &Side<'_>) -> bool {
 /// side's standbys forward to the new leader within seconds.
 fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
     let parts = world.observed.colour_parts.known()?.as_ref()?;
-    let public_service = parts.public_service.as_ref()?;
-    if public_service.revision.as_ref() == Some(to.revision) {
-        return None;
-    }
+    parts.services_to_move(to.revision).next()?;
     let away: Vec<Blocker> = to
         .names
         .iter()

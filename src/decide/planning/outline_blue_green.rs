@@ -182,7 +182,7 @@ impl<'a> Draft<'a> {
         }
         self.write(
             "switch client traffic to green and demote the last blue voter",
-            format!("service/{}-public spec.selector", self.cluster),
+            self.list_selectors(),
         );
         if colours.soak_s > 0 {
             self.add_step(format!(
@@ -250,6 +250,14 @@ impl<'a> Draft<'a> {
         self.add_step("step down the blue leader; only a green server can take over".to_owned());
     }
 
+    fn list_selectors(&self) -> String {
+        let parts = self.observed.colour_parts.known().and_then(Option::as_ref);
+        let others = parts.into_iter().flat_map(|it| &it.other_services);
+        let mut services = vec![format!("service/{}-public", self.cluster)];
+        services.extend(others.map(|it| format!("service/{}", it.name)));
+        format!("{} spec.selector", services.join(", "))
+    }
+
     /// Whether the named StatefulSet exists and has at least one replica.
     fn is_made(&self, name: &str) -> bool {
         let mut sets = self.observed.workloads();
@@ -278,7 +286,7 @@ impl<'a> Draft<'a> {
         );
         self.write(
             "switch client traffic back to blue, if necessary",
-            format!("service/{}-public spec.selector", self.cluster),
+            self.list_selectors(),
         );
         self.replicas("roll back");
         self.write(

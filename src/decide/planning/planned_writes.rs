@@ -183,7 +183,7 @@ fn of_blue_green(
         writes.extend(creation_of_green(run, run_colours, observed));
     }
     writes.extend(of_pool(run, observed, Pool::ReadReplicas));
-    if parts.is_some_and(|parts| parts.public_service.is_some()) {
+    if parts.is_some_and(|parts| parts.services_to_move(serving).next().is_some()) {
         writes.push(Action::MoveService {
             revision: serving.clone(),
         });

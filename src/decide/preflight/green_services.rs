@@ -1,16 +1,56 @@
 //! Whether the Services that reach blue's leader will also reach green's.
 
+use serde_json::json;
+
 use super::{Preflight, print_role};
 use crate::{
     decide::safety::services::CHECK,
     model::{
-        blue_green::server_role::ServerRole,
+        advice::command::Command,
+        blue_green::{revision::Revision, server_role::ServerRole},
         check::finding::Finding,
-        kubernetes::service::{ACTIVE_LABEL, TrackedService},
+        kubernetes::service::{ACTIVE_LABEL, Service, TrackedService},
         run::action::Action,
         survey::DryRun,
     },
 };
+
+/// Fails a new upgrade if a Service selects blue's revision, and the run would not move it. Its
+/// clients would lose the cluster at the cutover.
+pub(super) fn check_revisions(
+    preflight: &Preflight<'_>,
+    services: &[Service],
+    tracked: &[TrackedService],
+) -> Option<Finding> {
+    if preflight.resuming || preflight.run.blue_green.is_none() {
+        return None;
+    }
+    let parts = preflight.survey.observed.colour_parts.known()?.as_ref()?;
+    let is_left_behind = |service: &&Service| {
+        tracked.iter().any(|it| it.name == service.name)
+            && parts.services().all(|it| it.name != service.name)
+    };
+    let (service, label) = services.iter().filter(is_left_behind).find_map(|service| {
+        let mut labels = [Revision::LABEL, Revision::CONTROLLER_LABEL].into_iter();
+        Some((
+            &service.name,
+            labels.find(|it| service.selector.contains_key(*it))?,
+        ))
+    })?;
+    let message = format!(
+        "Service {service} selects blue's pods by the label {label}, so it would not reach green. \
+         baoctl moves only the operator's Services"
+    );
+    let removal = Command::kubectl(&preflight.intent.cluster.namespace, "patch service")
+        .arg(service)
+        .merge_patch(&json!({ "spec": { "selector": { label: null } } }));
+    let finding = Finding::fail(CHECK, message)
+        .remedy(format!(
+            "To move the Service yourself at the cutover, pass --ignore-check {CHECK}"
+        ))
+        .run("To let it select the pods of every revision", removal);
+    Some(finding)
+}
 
 /// Whether [`check_labels`] reports this dry run, because only some runs need the write.
 pub(super) fn is_reported(action: &Action, answer: &DryRun) -> bool {

@@ -63,7 +63,9 @@ pub(super) fn selectors(preflight: &Preflight<'_>) -> Finding {
             "Restore the setting. If clients do not use this Service, pass --ignore-check {CHECK}"
         ));
     }
-    if let Some(finding) = green_services::check_labels(preflight, &tracked) {
+    let of_green = green_services::check_revisions(preflight, services, &tracked)
+        .or_else(|| green_services::check_labels(preflight, &tracked));
+    if let Some(finding) = of_green {
         return finding;
     }
     let names: Vec<&str> = tracked.iter().map(|it| it.name.as_str()).collect();

@@ -91,9 +91,9 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 kube.delete_hook(job, mode).await?;
             }
             Action::MoveService { revision } => {
-                let public_service = known(parts.public_service.as_ref(), "the public Service")?;
-                kube.move_public_service(public_service, revision, mode)
-                    .await?;
+                for service in parts.services_to_move(revision) {
+                    kube.move_public_service(service, revision, mode).await?;
+                }
             }
             Action::RetainVolumes { revision } => {
                 let set = set_of(observed, cluster, revision)?;

@@ -152,6 +152,27 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         public_service::parse(&service, &slices).map(Some)
     }
 
+    async fn other_services(&self, cluster: &Cluster) -> Result<Vec<PublicService>, PortError> {
+        let selector = names::selector(&self.reference);
+        let services = match self.list::<Service>("services", &selector).await {
+            // The oldest printed Roles lack this permission, and preflight warns about that. The
+            // operator moves these Services once it is unpaused.
+            Err(PortError::Forbidden(_)) => return Ok(Vec::new()),
+            listed => listed?.0,
+        };
+        let public = format!("{}-public", self.reference.name);
+        let mut found = Vec::new();
+        for service in services {
+            // Labels prove nothing, because a user's copy of a Service has them too.
+            let mut owners = service.owner_references().iter();
+            if service.name_any() != public && owners.any(|it| it.uid == cluster.uid) {
+                found.push(public_service::parse(&service, &[])?);
+            }
+        }
+        found.retain(|it| it.revision.is_some());
+        Ok(found)
+    }
+
     async fn server_role(&self, cluster: &Cluster) -> Result<Option<ServerRole>, PortError> {
         self.read_server_role(cluster).await
     }

@@ -1,4 +1,4 @@
-//! Parses the public Service and its EndpointSlices into the model.
+//! Parses one of the operator's Services and its EndpointSlices into the model.
 
 use std::rc::Rc;
 
@@ -23,7 +23,8 @@ pub(crate) fn parse(
     service: &Service,
     slices: &[Rc<EndpointSlice>],
 ) -> Result<PublicService, PortError> {
-    let wrong = |what: &str| PortError::other(format!("the public Service has no valid {what}"));
+    let wrong =
+        |what: &str| PortError::other(format!("a Service of the cluster has no valid {what}"));
     let name = service.name_any();
     // Validate the name, because it is used in URLs.
     if !is_name(&name) {

@@ -21,6 +21,9 @@ use crate::model::{
 pub struct ColourParts {
     /// The public Service, or `None` if the cluster has none.
     pub public_service: Option<PublicService>,
+    /// The operator's other Services that select a revision, such as the one for ACME challenges.
+    /// Their endpoints are not read.
+    pub other_services: Vec<PublicService>,
     /// The ConfigMap with OpenBao's self-initialization settings, or `None` if the cluster has
     /// none. Unless it is empty, a green pod may initialize a separate cluster
     /// (`docs/facts/openbao.md` O25).
@@ -39,6 +42,21 @@ pub struct ColourParts {
 }
 
 impl ColourParts {
+    /// The Services that move from one revision to the other. The public one comes first, because
+    /// its clients are waiting.
+    pub(crate) fn services(&self) -> impl Iterator<Item = &PublicService> {
+        self.public_service.iter().chain(&self.other_services)
+    }
+
+    /// The Services that do not select this revision yet.
+    pub(crate) fn services_to_move<'a>(
+        &'a self,
+        to: &'a Revision,
+    ) -> impl Iterator<Item = &'a PublicService> {
+        self.services()
+            .filter(move |it| it.revision.as_ref() != Some(to))
+    }
+
     /// Derives green's configuration from blue's. Returns `None` if blue's has not been observed.
     ///
     /// # Errors

@@ -1,5 +1,5 @@
-//! The public Service, which the operator creates for client traffic, and the pods that it routes
-//! to.
+//! A Service with which the operator publishes one revision, to clients or to an ACME server, and
+//! the pods that it routes to.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,7 +9,7 @@ use crate::model::{
     names::{PodRef, ResourceVersion},
 };
 
-/// The public Service and its endpoints.
+/// A Service of the operator, with its endpoints.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PublicService {

@@ -171,7 +171,8 @@ pub enum Action {
         /// The change to make.
         change: MemberChange,
     },
-    /// Switch the public Service to the blue or green pods.
+    /// Switch the public Service, and the operator's other Services that select a revision, to the
+    /// blue or green pods.
     MoveService {
         /// The revision that the Service will select.
         revision: Revision,

@@ -344,6 +344,7 @@ impl Fixed {
                     .collect(),
             }),
             server_role: Fact::Known(None),
+            other_services: Vec::new(),
             self_init: None,
             green_config: config(Colour::Green),
             blue_config: config(Colour::Blue),

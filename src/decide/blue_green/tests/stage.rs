@@ -93,6 +93,7 @@ impl Stage {
             green_config: None,
             blue_config: Some(file("blue", CONFIG)),
             server_role: Fact::Known(None),
+            other_services: Vec::new(),
             green_volumes: Vec::new(),
             blue_volumes: volumes(&blue),
         }));

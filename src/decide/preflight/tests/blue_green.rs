@@ -30,6 +30,7 @@ fn with_blue_green(f: &mut Healthy) {
     f.world.observed.colour_parts = Fact::Known(Some(ColourParts {
         public_service: None,
         server_role: Fact::Known(None),
+        other_services: Vec::new(),
         self_init: None,
         green_config: None,
         blue_config: None,

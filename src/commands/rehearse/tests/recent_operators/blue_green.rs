@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, DONE, REFUSED, cluster, on_a_thread};
+use super::{Cluster, DONE, REFUSED, STOPPED, cluster, on_a_thread};
 use crate::{
     commands::{
         rbac::{Account, for_cluster},
@@ -130,5 +130,40 @@ fn an_earlier_role_still_upgrades_a_cluster_whose_services_need_no_labels() {
             assert_eq!(cluster.finding(SELECTORS).verdict, Verdict::Warn);
             cluster.assert_at_rest("2.6.2");
         }
+    });
+}
+
+#[test]
+fn the_operators_other_services_move_at_the_cutover_and_back_in_a_rollback() {
+    on_a_thread(|| {
+        let mut cluster = blue_green("");
+        let blue = cluster.world_voters();
+        cluster.copy_public_service("prod-acme", |_| ());
+        cluster.ends(&format!("{UPGRADE} --as-operator --until cutover"), STOPPED);
+        let green = &cluster.resource()["status"]["blueGreen"]["greenRevision"];
+        let green = format!("prod-{}", green.as_str().expect("a revision"));
+        assert!(cluster.routes_to("prod-acme", &green));
+        cluster.world.lock().turn_back(&cluster.scenario);
+        cluster.ends("baoctl upgrade rollback prod -n vault --as-operator", DONE);
+        assert!(cluster.routes_to("prod-acme", &blue));
+    });
+}
+
+#[test]
+fn an_upgrade_is_refused_if_a_users_service_selects_blue() {
+    on_a_thread(|| {
+        let mut cluster = blue_green("");
+        cluster.copy_public_service("clients", |it| {
+            it["metadata"]["ownerReferences"] = json!([])
+        });
+        cluster.ends(&format!("{UPGRADE} --as-operator"), REFUSED);
+        assert_eq!(cluster.record(), None);
+        let mut steps = cluster.finding(SELECTORS).next_steps.into_iter();
+        let command = steps.find_map(|it| it.command).expect("a command");
+        let patch = command.args.last().expect("a patch");
+        let patch = serde_json::from_str(patch).expect("JSON");
+        cluster.patch((Kind::Service, "clients"), patch, "kubectl");
+        cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
+        assert!(cluster.routes_to("clients", &cluster.world_voters()));
     });
 }
