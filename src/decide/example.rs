@@ -107,6 +107,7 @@ impl Example {
                 maintenance_ours: false,
                 rendered: None,
                 operator_hold: false,
+                config_hash: None,
                 startup_seconds: 0,
                 pods,
                 warnings: Vec::new(),

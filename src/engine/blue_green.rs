@@ -102,6 +102,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
         self_init,
         green_config,
         blue_config,
+        replica_config,
         green_volumes,
         blue_volumes,
     ) = futures::try_join!(
@@ -111,6 +112,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
         kube.self_init(cluster),
         kube.config_of(cluster, green),
         kube.config_of(cluster, blue),
+        kube.replica_config(cluster),
         kube.volumes(cluster, green),
         kube.volumes(cluster, blue),
     )?;
@@ -120,6 +122,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
         self_init,
         green_config,
         blue_config,
+        replica_config,
         server_role,
         green_volumes,
         blue_volumes,

@@ -155,6 +155,7 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         fn pattern(cluster: &Cluster, revision: &Revision) -> Option<Value>;
         fn config_of(cluster: &Cluster, revision: &Revision) -> Option<ConfigFile>;
         fn self_init(cluster: &Cluster) -> Option<ConfigFile>;
+        fn replica_config(cluster: &Cluster) -> Option<ConfigFile>;
         fn volumes(cluster: &Cluster, revision: &Revision) -> Vec<Volume>;
         fn public_service(cluster: &Cluster) -> Option<PublicService>;
         fn other_services(cluster: &Cluster) -> Vec<PublicService>;
@@ -170,6 +171,7 @@ impl<P: Colours, C: Clock> Colours for WithDeadlines<'_, P, C> {
         fn empty_self_init(file: &ConfigFile, mode: WriteMode) -> ();
         fn scale(workload: &Workload, replicas: u32, mode: WriteMode) -> ();
         fn update_config(file: &ConfigFile, text: &str, mode: WriteMode) -> ();
+        fn set_config_hash(workload: &Workload, hash: &str, mode: WriteMode) -> ();
         fn retain_volumes(workload: &Workload, mode: WriteMode) -> ();
         fn delete_set(workload: &Workload, mode: WriteMode) -> ();
         fn delete_config(file: &ConfigFile, mode: WriteMode) -> ();

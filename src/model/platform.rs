@@ -231,8 +231,12 @@ impl OperatorProfile {
 
     /// Returns true if the operator renders different TLS listeners for these two versions (P46).
     pub(crate) fn changes_listener(self, one: &Version, other: &Version) -> bool {
-        let reloads = |version: &Version| version.line() >= (2, 7);
-        self.is_since(OperatorGeneration::RecordsTemplate) && reloads(one) != reloads(other)
+        self.reloads_certificates(one) != self.reloads_certificates(other)
+    }
+
+    /// Returns true if the operator lets this version reload its certificate files (P46).
+    pub(crate) fn reloads_certificates(self, version: &Version) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate) && version.line() >= (2, 7)
     }
 
     /// Returns true if the operator refuses a rolling upgrade between these versions. It then does

@@ -58,6 +58,9 @@ pub trait Colours {
     /// `<cluster>-config-init`; `None` if the cluster has none.
     async fn self_init(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError>;
 
+    /// The read replicas' configuration; `None` if there is none.
+    async fn replica_config(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError>;
+
     /// Returns the volume claims of a revision in ordinal order, including those of deleted pods.
     async fn volumes(
         &self,
@@ -149,6 +152,15 @@ pub trait Colours {
             file.name
         )))
     }
+
+    /// Writes the hash of a configuration to the pod template. Conditional on the resourceVersion of
+    /// `workload`.
+    async fn set_config_hash(
+        &self,
+        workload: &Workload,
+        hash: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
 
     /// Sets the number of pods. Conditional on the resourceVersion of
     /// `workload`.

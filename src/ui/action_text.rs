@@ -62,6 +62,7 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         | Action::ResetProgress
         | Action::HoldUpgrade
         | Action::AllowLabels { .. }
+        | Action::WriteReplicaConfig { .. }
             if !verbose =>
         {
             return None;
@@ -113,6 +114,9 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         Action::CreateConfig { revision } => format!("ConfigMap of green ({revision}) created"),
         Action::WriteVoterConfig { revision } => {
             format!("ConfigMap of green ({revision}) updated: servers now join as voters")
+        }
+        Action::WriteReplicaConfig { revision } => {
+            format!("read replicas configured to join {revision}")
         }
         Action::CreateStatefulSet { revision, .. } => {
             format!("StatefulSet of green ({revision}) created")

@@ -126,6 +126,7 @@ impl Fixed {
                 maintenance_ours: false,
                 rendered: None,
                 operator_hold: false,
+                config_hash: None,
                 startup_seconds: 0,
                 pods: Vec::new(),
                 warnings: Vec::new(),

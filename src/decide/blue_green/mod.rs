@@ -42,6 +42,7 @@ use crate::model::{
     },
 };
 
+pub(super) use self::replicas::configure_replicas;
 pub(super) use self::retention::{disown_commands, must_retain};
 pub(super) use self::server_role::allow_labels;
 pub(super) use self::unsafe_to_stop::is_changing_over;

@@ -326,6 +326,7 @@ impl History {
             | Action::CreateConfig { .. }
             | Action::AllowLabels { .. }
             | Action::WriteVoterConfig { .. }
+            | Action::WriteReplicaConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::RunHook { .. }
             | Action::DeleteHook { .. }

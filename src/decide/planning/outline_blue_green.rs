@@ -353,10 +353,13 @@ impl<'a> Draft<'a> {
         let Some(set) = self.replicas.filter(|set| set.replicas > 0) else {
             return;
         };
+        let parts = self.observed.colour_parts.known().and_then(Option::as_ref);
+        let config = parts.and_then(|it| it.replica_config.as_ref());
+        let config = config.map_or_default(|it| format!("configmap/{} config.hcl, ", it.name));
         self.write(
             &format!("{what} the read replicas, one at a time ({})", set.replicas),
             format!(
-                "statefulset/{} spec.template, spec.updateStrategy",
+                "{config}statefulset/{} spec.template, spec.updateStrategy",
                 set.name
             ),
         );

@@ -3,7 +3,7 @@
 
 use crate::{
     decide::{
-        blue_green::{allow_labels, must_retain},
+        blue_green::{allow_labels, configure_replicas, must_retain},
         facts::downtime,
         operator::{published_progress::blocks_target, rendering},
         steps::chart_partition,
@@ -182,6 +182,7 @@ fn of_blue_green(
     if run.abandoned.is_none() {
         writes.extend(creation_of_green(run, run_colours, observed));
     }
+    writes.extend(configure_replicas(run, observed));
     writes.extend(of_pool(run, observed, Pool::ReadReplicas));
     if parts.is_some_and(|parts| parts.services_to_move(serving).next().is_some()) {
         writes.push(Action::MoveService {

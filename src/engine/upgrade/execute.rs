@@ -155,6 +155,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             | Action::CreateConfig { .. }
             | Action::AllowLabels { .. }
             | Action::WriteVoterConfig { .. }
+            | Action::WriteReplicaConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::RunHook { .. }
             | Action::DeleteHook { .. }

@@ -9,10 +9,11 @@ use crate::{
             colour_parts::ColourParts,
             config_file::ConfigFile,
             green::{self, Green, GreenError},
-            revision::Revision,
+            revision::{Revision, hex_digest},
         },
         cluster::Cluster,
         kubernetes::workload::Workload,
+        names::Pool,
         observation::Observation,
         run::{
             action::{Action, ColourPart, MemberChange},
@@ -60,6 +61,16 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 let text = green::voter_config(&file.text, &cluster.reference.name);
                 let text = known(text.as_ref(), "the configuration")?;
                 kube.update_config(file, text, mode).await?;
+            }
+            Action::WriteReplicaConfig { revision } => {
+                let set = known(observed.workload(Pool::ReadReplicas), "the StatefulSet")?;
+                let file = known(parts.replica_config.as_ref(), "the configuration")?;
+                let text = parts.derive_replica_config(cluster, revision, &run.target.version);
+                let text = known(text.as_ref(), "the configuration")?;
+                if *text != file.text {
+                    kube.update_config(file, text, mode).await?;
+                }
+                kube.set_config_hash(set, &hex_digest(text), mode).await?;
             }
             Action::CreateStatefulSet { revision, image } => {
                 let set = self

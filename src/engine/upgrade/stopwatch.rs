@@ -68,6 +68,7 @@ impl Stopwatch {
             | Action::CreateConfig { .. }
             | Action::AllowLabels { .. }
             | Action::WriteVoterConfig { .. }
+            | Action::WriteReplicaConfig { .. }
             | Action::CreateStatefulSet { .. }
             | Action::ChangeMember { .. }
             | Action::RunHook { .. }

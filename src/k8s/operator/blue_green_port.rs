@@ -27,6 +27,7 @@ use crate::{
     model::{
         blue_green::{
             config_file::ConfigFile,
+            green::CONFIG_HASH,
             hook::HookJob,
             public_service::PublicService,
             revision::Revision,
@@ -104,6 +105,14 @@ impl<C: Clock + 'static> Colours for Kube<C> {
 
     async fn self_init(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError> {
         let name = format!("{}-config-init", self.reference.name);
+        self.config_file(cluster, &name).await
+    }
+
+    async fn replica_config(&self, cluster: &Cluster) -> Result<Option<ConfigFile>, PortError> {
+        if cluster.spec.read_replicas == 0 {
+            return Ok(None);
+        }
+        let name = format!("{}-config-read", self.reference.name);
         self.config_file(cluster, &name).await
     }
 
@@ -303,6 +312,18 @@ impl<C: Clock + 'static> Colours for Kube<C> {
         let object = self.config_map(&file.name, file.maintenance, version);
         let body = json!({ "data": { CONFIG: text } });
         self.write_locked::<Value>(&object, Patch::Merge, body, mode)
+            .await
+            .map(drop)
+    }
+
+    async fn set_config_hash(
+        &self,
+        workload: &Workload,
+        hash: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let spec = json!({ "template": { "metadata": { "annotations": { CONFIG_HASH: hash } } } });
+        self.write_set(workload, Patch::Merge, spec, mode)
             .await
             .map(drop)
     }

@@ -20,6 +20,7 @@ use crate::{
         },
     },
     model::{
+        blue_green::green::CONFIG_HASH,
         cluster::Cluster,
         kubernetes::{
             retention::{ClaimPolicy, ClaimRetention},
@@ -157,6 +158,7 @@ pub(crate) fn parse<'a>(
             .and_then(|seconds| u32::try_from(seconds).ok())
             .unwrap_or_default(),
         spares_sealed: spares_sealed(server(set)),
+        config_hash: config_hash(set),
         rendered: rendered(set),
         operator_hold: OPERATOR_HOLDS
             .iter()
@@ -184,6 +186,14 @@ fn is_managed_by_baoctl(set: &StatefulSet) -> bool {
             .and_then(|it| it.0.pointer("/f:spec/f:template"));
         entry.manager.as_deref() == Some(MANAGER) && (!is_held || template.is_some())
     })
+}
+
+fn config_hash(set: &StatefulSet) -> Option<String> {
+    let template = set.spec.as_ref()?.template.metadata.as_ref()?;
+    Some(sanitized(
+        template.annotations.as_ref()?.get(CONFIG_HASH)?,
+        LONGEST,
+    ))
 }
 
 fn rendered(set: &StatefulSet) -> Option<Rendered> {

@@ -13,6 +13,7 @@ use crate::model::{
     cluster::Cluster,
     fact::Fact,
     kubernetes::volume::Volume,
+    version::Version,
 };
 
 /// The Services, Role, ConfigMaps and volumes as observed at one point in a blue/green run.
@@ -32,6 +33,8 @@ pub struct ColourParts {
     pub green_config: Option<ConfigFile>,
     /// Blue's configuration.
     pub blue_config: Option<ConfigFile>,
+    /// The read replicas' configuration, if the cluster has read replicas.
+    pub replica_config: Option<ConfigFile>,
     /// The servers' Role, or `None` if no Role restricts them to named pods. It is unknown if the
     /// user may not read it.
     pub server_role: Fact<Option<ServerRole>>,
@@ -70,6 +73,19 @@ impl ColourParts {
         let text = &self.blue_config.as_ref()?.text;
         let name = &cluster.reference.name;
         Some(green::config_for(cluster.operator, text, name, blue))
+    }
+
+    /// The read replicas' configuration as the operator renders it after the run. Returns `None` if
+    /// there is none in the operator's format.
+    pub(crate) fn derive_replica_config(
+        &self,
+        cluster: &Cluster,
+        voters: &Revision,
+        version: &Version,
+    ) -> Option<String> {
+        let text = &self.replica_config.as_ref()?.text;
+        let reloads = cluster.operator.reloads_certificates(version);
+        green::derive_replica_config(text, &cluster.reference.name, voters, reloads)
     }
 
     /// Returns true if a pod that starts on an empty volume would initialize a new cluster.

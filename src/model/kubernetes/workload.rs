@@ -60,6 +60,8 @@ pub struct Workload {
     pub maintenance: bool,
     /// Whether baoctl added that annotation, and must therefore remove it.
     pub maintenance_ours: bool,
+    /// The hash of the configuration, with which the operator annotates the pod template.
+    pub config_hash: Option<String>,
     /// The operator's record of the template that it applied last. Older operators keep no record.
     pub rendered: Option<Rendered>,
     /// Whether the operator has annotated the StatefulSet to show that it is still retrying an

@@ -143,6 +143,12 @@ pub enum Action {
         /// The revision that now serves clients.
         revision: Revision,
     },
+    /// Write the read replicas' configuration for the run's target, and its hash to their pod
+    /// template.
+    WriteReplicaConfig {
+        /// The revision of the voters that the read replicas then join.
+        revision: Revision,
+    },
     /// Create the green StatefulSet.
     CreateStatefulSet {
         /// The revision of the new (green) servers, which is part of their object names.

@@ -67,6 +67,9 @@ impl fmt::Display for Action {
             Self::WriteVoterConfig { revision } => {
                 write!(f, "write the voter configuration of {revision}")
             }
+            Self::WriteReplicaConfig { revision } => {
+                write!(f, "configure the read replicas to join {revision}")
+            }
             Self::CreateStatefulSet { revision, image } => {
                 write!(f, "create the StatefulSet of {revision} with {image}")
             }

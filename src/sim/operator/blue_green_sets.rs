@@ -60,6 +60,13 @@ pub(super) fn render(
             apply(client, "/apis/apps/v1", "statefulsets", &object)?;
         }
     }
+    // During an upgrade, the real operator scales the read replicas to 0. That is not simulated.
+    let is_idle = says("phase") == Some("Idle") && resource["status"]["operationLock"].is_null();
+    if let Some(image) = says("blueImage").filter(|_| is_idle && shape.read_replicas > 0) {
+        let [file, set] = rendering::render_replicas(shape, resource, &blue, image);
+        apply(client, "/api/v1", "configmaps", &file)?;
+        apply(client, "/apis/apps/v1", "statefulsets", &set)?;
+    }
     Ok(())
 }
 

@@ -7,7 +7,7 @@ use crate::{
     model::version::Version,
     sim::{
         kubernetes::pinned,
-        manifests::{STORAGE_CLASS, base_config},
+        manifests::{STORAGE_CLASS, base_config, rendered, rendered_config},
         scenario::Shape,
         strategy::sha256,
     },
@@ -23,8 +23,7 @@ pub(super) const STARTUP_FAILURES: u64 = 60;
 pub(super) const STARTUP_PERIOD: u64 = 5;
 
 const LISTENER: &str = "listener \"tcp\" {\n";
-const AUTO_RELOAD: &str =
-    "  tls_auto_reload          = true\n  tls_auto_reload_interval = \"10s\"\n";
+const AUTO_RELOAD: &str = "  tls_auto_reload = true\n  tls_auto_reload_interval = \"10s\"\n";
 
 /// Adds the settings of operators from 0.6 to a ConfigMap, or to a StatefulSet whose image is
 /// already set.
@@ -66,11 +65,37 @@ fn config(spec: &Value, text: &str) -> String {
         && spec["tls"]["enabled"] == true
         && spec["tls"]["mode"] != "ACME"
         && spec["configuration"]["listener"]["tlsDisable"] != true;
-    if reloads {
-        text.replace(LISTENER, &format!("{LISTENER}{AUTO_RELOAD}"))
-    } else {
-        text.to_owned()
-    }
+    let Some((before, rest)) = text.split_once(LISTENER).filter(|_| reloads) else {
+        return text.to_owned();
+    };
+    let (settings, after) = rest.split_at(rest.find('}').unwrap_or_default());
+    let aligned: Vec<String> = (settings.lines().chain(AUTO_RELOAD.lines()))
+        .filter_map(|line| line.split_once(" = "))
+        .map(|(name, value)| format!("{:26} = {value}\n", name.trim_end()))
+        .collect();
+    format!("{before}{LISTENER}{}{after}", aligned.concat())
+}
+
+/// The ConfigMap and the StatefulSet of a blue/green cluster's read replicas, which join the voters
+/// of this revision (`docs/facts/operator.md` P62).
+pub(in crate::sim) fn render_replicas(
+    shape: &Shape,
+    resource: &Value,
+    revision: &str,
+    image: &str,
+) -> [Value; 2] {
+    let selector = format!("openbao.org/cluster={}", shape.name);
+    let voters =
+        format!("{selector},openbao.org/revision={revision},openbao.org/workload-pool=voter");
+    let mut file = rendered_config(shape, &format!("{}-config-read", shape.name));
+    file["data"]["config.hcl"] = json!(base_config(shape).replace(&selector, &voters));
+    complete(shape, resource, &mut file);
+    let mut set = rendered(shape, true);
+    set["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
+    complete(shape, resource, &mut set);
+    let hash = sha256(file["data"]["config.hcl"].as_str().unwrap_or_default());
+    set["spec"]["template"]["metadata"]["annotations"][CONFIG_HASH] = json!(hash);
+    [file, set]
 }
 
 fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {

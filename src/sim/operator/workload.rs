@@ -155,7 +155,8 @@ fn apply(
 ) -> Result<(), Refused> {
     let name = set["metadata"]["name"].as_str().unwrap_or_default();
     if shape.profile().renders_0_6 {
-        let name = format!("{name}-config");
+        let pool = name.strip_prefix(&shape.name).unwrap_or_default();
+        let name = format!("{}-config{pool}", shape.name);
         let mut config = rendered_config(shape, &name);
         rendering::complete(shape, resource, &mut config);
         let path = format!("/api/v1/namespaces/{}/configmaps/{name}", shape.namespace);

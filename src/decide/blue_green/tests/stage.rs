@@ -94,6 +94,7 @@ impl Stage {
             blue_config: Some(file("blue", CONFIG)),
             server_role: Fact::Known(None),
             other_services: Vec::new(),
+            replica_config: None,
             green_volumes: Vec::new(),
             blue_volumes: volumes(&blue),
         }));
@@ -276,6 +277,7 @@ pub(super) fn set(revision: &Revision, version: &str) -> Workload {
         maintenance_ours: false,
         rendered: None,
         operator_hold: false,
+        config_hash: None,
         startup_seconds: 0,
         pods,
         warnings: Vec::new(),

@@ -31,6 +31,7 @@ fn with_blue_green(f: &mut Healthy) {
         public_service: None,
         server_role: Fact::Known(None),
         other_services: Vec::new(),
+        replica_config: None,
         self_init: None,
         green_config: None,
         blue_config: None,

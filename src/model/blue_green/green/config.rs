@@ -132,7 +132,7 @@ impl<'a> Stanza<'a> {
 }
 
 /// Appends the settings to `head`, aligned as the operator aligns them.
-fn with_settings(head: &[&str], settings: &[(&str, &str)]) -> Vec<String> {
+pub(super) fn with_settings(head: &[&str], settings: &[(&str, &str)]) -> Vec<String> {
     let width = settings.iter().map(|(name, _)| name.len()).max();
     let width = width.unwrap_or_default();
     let aligned = |(name, value): &(&str, &str)| format!("  {name:width$} = {value}");
@@ -141,7 +141,7 @@ fn with_settings(head: &[&str], settings: &[(&str, &str)]) -> Vec<String> {
 }
 
 /// Parses a `name = value` line. Returns `None` for anything else, including a multi-line value.
-fn setting(line: &str) -> Option<(&str, &str)> {
+pub(super) fn setting(line: &str) -> Option<(&str, &str)> {
     let (name, value) = line.strip_prefix("  ")?.split_once(" = ")?;
     let name = name.trim_end();
     let is_name = !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || c == '_');

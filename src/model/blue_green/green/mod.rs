@@ -3,9 +3,12 @@
 
 mod config;
 mod error;
+mod replica_config;
 mod set;
 
 pub use config::config;
 pub(crate) use config::{config_for, voter_config};
 pub use error::GreenError;
+pub(crate) use replica_config::derive_replica_config;
+pub(crate) use set::CONFIG_HASH;
 pub use set::{Green, has_self_init, statefulset};

@@ -8,7 +8,7 @@ use crate::model::blue_green::revision::{Revision, hex_digest};
 /// The name of the server container.
 const CONTAINER: &str = "openbao";
 /// The template's annotation with the SHA-256 of the configuration's text.
-const CONFIG_HASH: &str = "openbao.org/config-hash";
+pub(crate) const CONFIG_HASH: &str = "openbao.org/config-hash";
 /// Prefixes of the operator's annotations that describe only blue.
 const OF_BLUE_ONLY: [&str; 3] = [
     "openbao.org/maintenance",

@@ -77,6 +77,7 @@ fn workload() -> Workload {
         maintenance_ours: false,
         rendered: None,
         operator_hold: false,
+        config_hash: None,
         startup_seconds: 0,
         pods: Vec::new(),
         warnings: Vec::new(),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, DONE, REFUSED, STOPPED, cluster, on_a_thread};
+use super::{Cluster, DONE, REFUSED, STOPPED, TO_2_7, cluster, crossing, on_a_thread};
 use crate::{
     commands::{
         rbac::{Account, for_cluster},
@@ -165,5 +165,49 @@ fn an_upgrade_is_refused_if_a_users_service_selects_blue() {
         cluster.patch((Kind::Service, "clients"), patch, "kubectl");
         cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
         assert!(cluster.routes_to("clients", &cluster.world_voters()));
+    });
+}
+
+/// Runs the command, and asserts that the operator then accepts the read replicas' template, with
+/// which baoctl has replaced their pods.
+#[track_caller]
+fn assert_operator_keeps_replicas(cluster: &mut Cluster, line: &str, version: &str) {
+    cluster.world.lock().operator.set_running(false);
+    cluster.ends(line, DONE);
+    let set = cluster.stored(Kind::StatefulSet, "prod-read");
+    assert_eq!(set["status"]["updatedReplicas"], set["spec"]["replicas"]);
+    assert!(!cluster.has_pending_rollout());
+    let rendered = cluster.stored(Kind::StatefulSet, "prod-read");
+    assert_eq!(rendered["spec"]["template"], set["spec"]["template"]);
+    let generation = &rendered["metadata"]["annotations"]["openbao.org/cluster-generation"];
+    assert_eq!(
+        *generation,
+        cluster.resource()["metadata"]["generation"].to_string()
+    );
+    cluster.assert_at_rest(version);
+}
+
+#[test]
+fn the_operator_does_not_replace_a_read_replica_again_after_an_upgrade_to_2_7() {
+    on_a_thread(|| {
+        let mut cluster = crossing("0.7", "strategy: blueGreen, readReplicas: 1");
+        let line = TO_2_7.replace("rolling", "bluegreen");
+        assert_operator_keeps_replicas(&mut cluster, &line, "2.7.2");
+    });
+}
+
+#[test]
+#[ignore = "long"]
+fn the_operator_does_not_replace_read_replicas_again_after_an_abort_or_a_rollback() {
+    on_a_thread(|| {
+        for (stage, way_back) in [("ready", "abort"), ("cutover", "rollback")] {
+            let mut cluster = blue_green("readReplicas: 2");
+            let before = cluster.pods();
+            cluster.ends(&format!("{UPGRADE} --as-operator --until {stage}"), STOPPED);
+            cluster.world.lock().turn_back(&cluster.scenario);
+            let line = format!("baoctl upgrade {way_back} prod -n vault --as-operator");
+            assert_operator_keeps_replicas(&mut cluster, &line, "2.6.1");
+            assert_eq!(cluster.pods() == before, way_back == "abort");
+        }
     });
 }
