@@ -64,11 +64,14 @@ pub(crate) fn write(
     if !stored.is_object() {
         *stored = json!({});
     }
-    // The operator would publish a leftover `greenVersion` as the version that the cluster runs.
-    if wanted.green_revision.is_none()
-        && let Some(fields) = stored.as_object_mut()
-    {
-        fields.retain(|it, _| !["greenVersion", "greenImage", "greenReplicas"].contains(&&**it));
+    if let Some(fields) = stored.as_object_mut() {
+        if wanted.green_revision.is_none() {
+            forget_attempt(fields);
+        } else if present.green_revision.is_none() {
+            // The count dates from the previous upgrade, and an unpaused operator would scale blue
+            // to it. Without one, the operator reads it from blue's StatefulSet.
+            fields.remove("blueReplicas");
+        }
     }
     let present = values(&present);
     for ((field, value), (_, old)) in values(wanted).into_iter().zip(present) {
@@ -82,6 +85,27 @@ pub(crate) fn write(
         }
     }
     Ok(())
+}
+
+/// Removes what the operator has recorded about an upgrade that has ended (`docs/facts/operator.md`
+/// P64). It would publish a leftover `greenVersion` as the version that the cluster runs, and mistake
+/// the finished Jobs of a leftover `operationID` for those of its next attempt.
+fn forget_attempt(fields: &mut Map<String, Value>) {
+    for field in [
+        "greenVersion",
+        "greenImage",
+        "greenReplicas",
+        "manualPromotionRequired",
+    ] {
+        fields.remove(field);
+    }
+    // The operator removes the record of its hook together with the Job, unless it has lost track
+    // of that Job. It then reports an error for as long as the record exists.
+    let hook = fields.get("validationHook");
+    if hook.is_none_or(|it| it["stage"] == "Unknown") {
+        fields.remove("validationHook");
+        fields.remove("operationID");
+    }
 }
 
 /// The name and JSON value of each field, as the OpenBaoCluster stores it.
@@ -185,11 +209,34 @@ mod tests {
     fn an_aborted_upgrade_leaves_nothing_of_green() {
         let mut status = json!({ "blueGreen": {
             "greenRevision": "25b560d2a1bef429", "greenVersion": "2.7.2", "greenImage": "i",
-            "greenReplicas": 3, "blueReplicas": 3,
+            "greenReplicas": 3, "blueReplicas": 3, "manualPromotionRequired": true,
+            "operationID": "bg-v2-1", "validationHook": { "stage": "Unknown" },
         }});
         let plane = status.as_object_mut().expect("an object");
         write(plane, &BlueGreenStatus::default()).expect("written");
         assert_eq!(status, json!({ "blueGreen": { "blueReplicas": 3 } }));
+    }
+
+    #[test]
+    fn the_record_of_a_hook_stays_for_the_operator_to_delete_its_job() {
+        let left = json!({ "blueGreen": {
+            "operationID": "bg-v2-1", "validationHook": { "stage": "TerminalObserved" },
+        }});
+        let mut status = left.clone();
+        let plane = status.as_object_mut().expect("an object");
+        write(plane, &BlueGreenStatus::default()).expect("written");
+        assert_eq!(status, left);
+    }
+
+    #[test]
+    fn a_new_upgrade_drops_the_replica_count_of_the_previous_one() {
+        let mut status = json!({ "blueGreen": { "blueReplicas": 3 } });
+        let wanted = BlueGreenStatus {
+            green_revision: Revision::named("g2"),
+            ..BlueGreenStatus::default()
+        };
+        write(status.as_object_mut().expect("an object"), &wanted).expect("written");
+        assert_eq!(status, json!({ "blueGreen": { "greenRevision": "g2" } }));
     }
 
     #[test]
