@@ -128,12 +128,28 @@ fn template(spec: &mut Value, green: &Green<'_>) -> Result<(), GreenError> {
         .find(|container| container["name"] == CONTAINER)
         .ok_or(GreenError::Set(CONTAINERS))?;
     container["image"] = json!(green.image);
+    advance_readiness_probe(container);
     let config = green.blue.config_map(green.cluster);
     let volume = items(spec, VOLUMES)?
         .find(|volume| volume["configMap"]["name"] == config)
         .ok_or(GreenError::Set(VOLUMES))?;
     volume["configMap"]["name"] = json!(green.revision.config_map(green.cluster));
     Ok(())
+}
+
+/// Starts the readiness probe as soon as the startup probe can succeed.
+///
+/// Green's pods start one after another, and the operator's longer delay keeps each one unready well
+/// after its server has caught up (`docs/facts/operator.md` P10). No gate relies on that delay. The
+/// operator restores it in the template, which restarts no pod.
+fn advance_readiness_probe(container: &mut Value) {
+    let startup = container["startupProbe"]["initialDelaySeconds"].as_u64();
+    if let Some(startup) = startup
+        && let Some(delay) = container.pointer_mut("/readinessProbe/initialDelaySeconds")
+        && delay.as_u64() > Some(startup)
+    {
+        *delay = json!(startup);
+    }
 }
 
 fn items<'a>(
@@ -148,5 +164,27 @@ fn items<'a>(
 fn stamped(metadata: Option<&mut Value>) {
     if let Some(metadata) = metadata.and_then(Value::as_object_mut) {
         metadata.remove("creationTimestamp");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_readiness_probe_waits_no_longer_than_the_startup_probe() {
+        let with = |startup: Value, readiness: u64| {
+            json!({
+                "startupProbe": startup,
+                "readinessProbe": { "initialDelaySeconds": readiness, "periodSeconds": 10 },
+            })
+        };
+        let delayed = json!({ "initialDelaySeconds": 10 });
+        for (startup, blue, green) in [(&delayed, 20, 10), (&delayed, 5, 5), (&Value::Null, 20, 20)]
+        {
+            let mut container = with(startup.clone(), blue);
+            advance_readiness_probe(&mut container);
+            assert_eq!(container, with(startup.clone(), green));
+        }
     }
 }
