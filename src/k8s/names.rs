@@ -74,13 +74,6 @@ pub(super) fn labels(cluster: &ClusterRef) -> serde_json::Value {
     labels
 }
 
-/// The labels of the pre-promotion hook's Job.
-pub(super) fn hook_labels(cluster: &ClusterRef) -> serde_json::Value {
-    let mut labels = base_labels(cluster);
-    labels["openbao.org/component"] = serde_json::json!("validation-hook");
-    labels
-}
-
 /// An owner reference to the OpenBaoCluster, for the objects that baoctl creates for it.
 pub(super) fn owner(cluster: &Cluster) -> serde_json::Value {
     serde_json::json!({

@@ -271,6 +271,12 @@ impl OperatorProfile {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }
 
+    /// Returns true if the operator limits a hook's resources and makes its root file system
+    /// read-only (P63). Operator 0.5 does too, but baoctl cannot tell it from 0.4.2.
+    pub(crate) fn confines_hooks(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
     /// Returns true if the servers' Role names each pod that they may label (P60).
     pub(crate) fn names_pods_in_role(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)

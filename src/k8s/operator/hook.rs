@@ -5,6 +5,7 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use super::{
+    job_pod::{self, JobPod},
     jobs::{self, JobOutcome, outcome},
     locked_objects::LockedObject,
 };
@@ -51,7 +52,9 @@ impl<C: Clock + 'static> Kube<C> {
             "/apis/batch/v1/namespaces/{}/jobs",
             self.reference.namespace
         );
-        let job = job(cluster, hook, run, self.maintenance_override);
+        let pod = self.read_job_pod(cluster).await?;
+        let mut job = job(cluster, &pod, hook, run, self.maintenance_override);
+        self.mark_owner(&mut job);
         wire::create::<Value>(&self.locked, &what, &path, &job, mode)
             .await
             .map(drop)
@@ -124,35 +127,31 @@ fn why(job: &Job) -> String {
 /// The name of the hook's container.
 const CONTAINER: &str = "validation";
 
-/// Builds the Job as the operator would (`docs/facts/operator.md` P36). The pod template gets no
-/// labels, so that the hook's pod is not selected as a server or counted towards the servers'
-/// disruption budget.
-fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) -> Value {
+/// Builds the Job as the operator would (`docs/facts/operator.md` P36).
+fn job(
+    cluster: &Cluster,
+    pod: &JobPod,
+    hook: &PromotionHook,
+    run: &str,
+    maintenance: bool,
+) -> Value {
     let reference = &cluster.reference;
     let mut annotations = json!({ HookJob::RUN: run });
     if maintenance {
         annotations[MAINTENANCE] = json!("true");
     }
-    let mut container = json!({
-        "name": CONTAINER,
-        "image": hook.image,
-        "securityContext": {
-            "allowPrivilegeEscalation": false,
-            "capabilities": { "drop": ["ALL"] },
-        },
-    });
+    let mut container = json!({ "name": CONTAINER, "image": hook.image });
     for (field, words) in [("command", &hook.command), ("args", &hook.args)] {
         if !words.is_empty() {
             container[field] = json!(words);
         }
     }
-    json!({
+    let mut job = json!({
         "apiVersion": "batch/v1",
         "kind": "Job",
         "metadata": {
             "name": HookJob::name_of(&reference.name),
             "namespace": reference.namespace,
-            "labels": names::hook_labels(reference),
             "annotations": annotations,
             "ownerReferences": [names::owner(cluster)],
         },
@@ -160,23 +159,13 @@ fn job(cluster: &Cluster, hook: &PromotionHook, run: &str, maintenance: bool) ->
             "backoffLimit": 0,
             "activeDeadlineSeconds": hook.timeout.as_secs(),
             "ttlSecondsAfterFinished": 3600,
-            "template": {
-                "spec": {
-                    "restartPolicy": "Never",
-                    // Unlike the operator, set a security context. The operator's tenant namespaces
-                    // enforce the restricted Pod Security Standard, which rejects a pod that has
-                    // none (P9).
-                    "securityContext": {
-                        "runAsNonRoot": true,
-                        "runAsUser": 1000,
-                        "runAsGroup": 1000,
-                        "seccompProfile": { "type": "RuntimeDefault" },
-                    },
-                    "containers": [container],
-                },
-            },
         },
-    })
+    });
+    pod.add_to(&mut job, cluster, "validation-hook", &container);
+    if cluster.operator.confines_hooks() {
+        job_pod::confine(&mut job);
+    }
+    job
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
+use super::job_pod::{self, JobPod};
 use crate::{
     k8s::names,
     model::{
@@ -81,16 +82,15 @@ impl Trust {
     }
 }
 
-/// Builds the Job that steps `leader` down. `spec` is that of the OpenBaoCluster.
-pub(crate) fn job(
+/// Builds the Job that steps `leader` down.
+pub(super) fn job(
     cluster: &Cluster,
-    spec: &Value,
+    pod: &JobPod,
     leader: &PodName,
     image: &str,
     maintenance: bool,
 ) -> Value {
     let reference = &cluster.reference;
-    let labels = names::labels(reference);
     let mut annotations = json!({
         "openbao.org/upgrade-action": ACTION,
         "openbao.org/upgrade-run-id": leader.as_str(),
@@ -119,7 +119,7 @@ pub(crate) fn job(
     let mount =
         |name: &str, path: &str| json!({ "name": name, "mountPath": path, "readOnly": true });
     let mut mounts = vec![mount("openbao-token", "/var/run/secrets/tokens")];
-    if let Some(Trust { server_name, ca }) = Trust::of(reference, spec) {
+    if let Some(Trust { server_name, ca }) = Trust::of(reference, &pod.spec) {
         variables.push(("TLS_SERVER_NAME", server_name));
         if let Some((secret, key)) = ca {
             let items = json!([{ "key": key, "path": "ca.crt" }]);
@@ -133,13 +133,18 @@ pub(crate) fn job(
     let env = variables
         .iter()
         .map(|(name, value)| json!({ "name": name, "value": value }));
-    json!({
+    let container = json!({
+        "name": CONTAINER,
+        "image": image,
+        "env": env.collect::<Vec<_>>(),
+        "volumeMounts": mounts,
+    });
+    let mut job = json!({
         "apiVersion": "batch/v1",
         "kind": "Job",
         "metadata": {
             "name": name(&reference.name, leader.as_str()),
             "namespace": reference.namespace,
-            "labels": labels,
             "annotations": annotations,
             "ownerReferences": [names::owner(cluster)],
         },
@@ -147,43 +152,14 @@ pub(crate) fn job(
             "backoffLimit": 0,
             "activeDeadlineSeconds": DEADLINE.as_secs(),
             "ttlSecondsAfterFinished": 3600,
-            "template": {
-                "metadata": { "labels": labels },
-                "spec": {
-                    "restartPolicy": "Never",
-                    "serviceAccountName": names::upgrade_account(reference),
-                    "automountServiceAccountToken": false,
-                    // Required by the restricted Pod Security Standard, which a tenant namespace
-                    // enforces (P9).
-                    "securityContext": {
-                        "runAsNonRoot": true,
-                        "runAsUser": 1000,
-                        "runAsGroup": 1000,
-                        "fsGroup": 1000,
-                        "seccompProfile": { "type": "RuntimeDefault" },
-                    },
-                    "containers": [{
-                        "name": CONTAINER,
-                        "image": image,
-                        "env": env.collect::<Vec<_>>(),
-                        // A quota rejects a pod without them.
-                        "resources": {
-                            "requests": { "cpu": "100m", "memory": "128Mi" },
-                            "limits": { "cpu": "500m", "memory": "512Mi" },
-                        },
-                        "securityContext": {
-                            "allowPrivilegeEscalation": false,
-                            "capabilities": { "drop": ["ALL"] },
-                            "readOnlyRootFilesystem": true,
-                            "runAsNonRoot": true,
-                        },
-                        "volumeMounts": mounts,
-                    }],
-                    "volumes": volumes,
-                },
-            },
         },
-    })
+    });
+    pod.add_to(&mut job, cluster, "upgrade", &container);
+    job_pod::confine(&mut job);
+    let pod = &mut job["spec"]["template"]["spec"];
+    pod["serviceAccountName"] = json!(names::upgrade_account(reference));
+    pod["volumes"] = json!(volumes);
+    job
 }
 
 #[cfg(test)]

@@ -227,14 +227,8 @@ impl<C: Clock + 'static> Kube<C> {
             None => executor_image(&self.own, self.operator.get(), self.group()).await?,
         };
         self.ensure_upgrade_account().await?;
-        let object = self.object_of(cluster).await?;
-        let mut job = job_spec::job(
-            cluster,
-            &object.data["spec"],
-            leader,
-            &image,
-            self.maintenance_override,
-        );
+        let pod = self.read_job_pod(cluster).await?;
+        let mut job = job_spec::job(cluster, &pod, leader, &image, self.maintenance_override);
         self.mark_owner(&mut job);
         let path = format!(
             "/apis/batch/v1/namespaces/{}/jobs",

@@ -7,6 +7,7 @@ pub(super) mod by_name;
 pub(super) mod cluster;
 mod earlier_claims;
 pub(super) mod hook;
+mod job_pod;
 pub(super) mod job_spec;
 pub(super) mod jobs;
 pub(super) mod locked_objects;

@@ -65,6 +65,10 @@ impl Kubernetes {
             "spec": object.value["spec"]["template"]["spec"],
             "status": { "phase": "Running" },
         });
+        let labels = object.value["spec"]["template"]["metadata"]["labels"].as_object();
+        for (label, value) in labels.into_iter().flatten() {
+            pod["metadata"]["labels"][label] = value.clone();
+        }
         self.complete(&key, &mut pod);
         self.commit(&key, pod);
         let runs = self.rng.between(RUN[0], RUN[1]);

@@ -4,6 +4,7 @@ mod acceptance;
 mod before_2_6;
 mod blue_green;
 mod failure_policy;
+mod jobs;
 mod own_work;
 mod printed_role;
 

@@ -17,7 +17,7 @@ use baoctl::{
 };
 use serde_json::{Value, json};
 
-use super::api::{Api, MERGE, cluster};
+use super::api::{Api, MERGE, cluster, list};
 
 const JOBS: &str = "/apis/batch/v1/namespaces/vaultbg/jobs";
 const JOB: &str = "/apis/batch/v1/namespaces/vaultbg/jobs/prod-validation-hook";
@@ -50,13 +50,19 @@ async fn the_hook_job_matches_the_operators_and_is_annotated_with_the_run_id() {
     let api = Api::default();
     let kube = api.kube_in("vaultbg", false);
     let cluster = cluster(&api, &kube, "bg-at-rest-2.6.2").await;
-    api.answer(201, json!({})).answer(201, json!({}));
-    for mode in [DryRun, Real] {
+    let on_openshift =
+        json!({ "metadata": { "annotations": { "openshift.io/scc": "restricted-v2" } } });
+    for (mode, pods) in [(DryRun, vec![on_openshift]), (Real, Vec::new())] {
+        api.answer(200, list(&pods)).answer(201, json!({}));
         kube.make_hook(&cluster, &hook(), RUN, mode)
             .await
             .expect("made");
     }
-    let asked = api.asked();
+    let mut asked = api.asked();
+    asked.retain(|it| it.line.starts_with("POST"));
+    let users = [0, 1]
+        .map(|it| &asked[it].body["spec"]["template"]["spec"]["securityContext"]["runAsUser"]);
+    assert_eq!(users, [&Value::Null, &json!(1000)]);
     let line = format!("POST {JOBS}?fieldManager=baoctl");
     assert_eq!(asked[0].line, format!("{line}&dryRun=All"));
     assert_eq!(asked[1].line, line);
@@ -70,6 +76,7 @@ async fn the_hook_job_matches_the_operators_and_is_annotated_with_the_run_id() {
             "app.kubernetes.io/name": "openbao",
             "openbao.org/cluster": "prod",
             "openbao.org/component": "validation-hook",
+            "openbao.org/profile": "Development",
         })
     );
     let annotations = &job["metadata"]["annotations"];
@@ -80,7 +87,7 @@ async fn the_hook_job_matches_the_operators_and_is_annotated_with_the_run_id() {
     assert_eq!(spec["activeDeadlineSeconds"], 90);
     assert_eq!(spec["ttlSecondsAfterFinished"], 3600);
     let template = &spec["template"];
-    assert_eq!(template.get("metadata"), None, "no server's labels");
+    assert_eq!(template["metadata"]["labels"], job["metadata"]["labels"]);
     assert_eq!(template["spec"].get("serviceAccountName"), None);
     assert_eq!(template["spec"]["restartPolicy"], "Never");
     let container = &template["spec"]["containers"][0];
@@ -97,7 +104,7 @@ async fn creating_a_hook_job_that_already_exists_is_a_conflict() {
     let cluster = cluster(&api, &kube, "bg-at-rest-2.6.2").await;
     let exists = json!({ "kind": "Status", "status": "Failure", "code": 409,
         "reason": "AlreadyExists", "message": "jobs.batch \"prod-validation-hook\" already exists" });
-    api.answer(409, exists);
+    api.answer(200, list(&[])).answer(409, exists);
     let made = kube.make_hook(&cluster, &hook(), RUN, Real).await;
     assert!(matches!(made, Err(PortError::Conflict { .. })), "{made:?}");
 }

@@ -108,6 +108,7 @@ async fn a_finished_step_down_job_is_removed_and_the_new_one_awaited() {
     api.answer(200, job(json!({ "succeeded": 1 })))
         .answer(200, json!({ "status": "Success" }))
         .answer(200, json!({ "metadata": { "name": "sa" } }))
+        .answer(200, json!({ "metadata": {}, "items": [] }))
         .answer(201, job(json!({})))
         .answer(200, job(json!({ "active": 1 })))
         .answer(200, job(json!({ "succeeded": 1 })))
@@ -121,8 +122,8 @@ async fn a_finished_step_down_job_is_removed_and_the_new_one_awaited() {
     assert_eq!(asked[0].line, format!("GET {path}/{name}"));
     assert_eq!(asked[1].line, format!("DELETE {path}/{name}"));
     assert_eq!(asked[1].body["preconditions"]["uid"], "old");
-    assert_eq!(asked[3].line, format!("POST {path}?fieldManager=baoctl"));
-    let spec = &asked[3].body["spec"]["template"]["spec"];
+    assert_eq!(asked[4].line, format!("POST {path}?fieldManager=baoctl"));
+    let spec = &asked[4].body["spec"]["template"]["spec"];
     assert_eq!(
         spec["containers"][0]["image"],
         "ghcr.io/dc-tec/openbao-upgrade:0.0.0"
@@ -134,9 +135,9 @@ async fn a_finished_step_down_job_is_removed_and_the_new_one_awaited() {
             .expect("variables")
             .contains(&tls_name)
     );
-    assert_eq!(asked[6].line, format!("DELETE {path}/{name}"));
-    assert_eq!(asked[6].body["propagationPolicy"], "Background");
-    assert_eq!(asked.len(), 7);
+    assert_eq!(asked[7].line, format!("DELETE {path}/{name}"));
+    assert_eq!(asked[7].body["propagationPolicy"], "Background");
+    assert_eq!(asked.len(), 8);
 }
 
 #[tokio::test]
