@@ -153,6 +153,7 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
             unseal: "static".to_owned(),
             read_replicas: 0,
             verifies_images: false,
+            job_image_policy: None,
             references: Vec::new(),
         },
         status: ClusterStatus {

@@ -276,16 +276,19 @@ pub struct ClusterSpec {
     /// Hardened profile turns on by default.
     #[serde(default)]
     pub verifies_images: bool,
+    /// Set if the operator verifies the images of its Jobs: `spec.operatorImageVerification`, which
+    /// the Hardened profile turns on by default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job_image_policy: Option<ImageFailurePolicy>,
     /// The objects that the spec names, and the privileged features that it uses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub references: Vec<Reference>,
 }
 
-/// `spec.imageVerification.failurePolicy`: what the operator does with an image that fails
-/// verification.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) enum ImageFailurePolicy {
-    /// The operator does not render the pod template.
+/// A `failurePolicy`: what the operator does with an image that fails verification.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub enum ImageFailurePolicy {
+    /// The operator does not render the pod template, or create the Job.
     #[default]
     Block,
     /// The operator emits a warning event and uses the image without pinning a digest.

@@ -567,6 +567,7 @@ pub(crate) fn cluster(replicas: u32) -> Cluster {
             unseal: String::new(),
             read_replicas: 0,
             verifies_images: false,
+            job_image_policy: None,
             references: Vec::new(),
         },
         status: ClusterStatus::default(),

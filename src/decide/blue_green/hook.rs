@@ -10,6 +10,8 @@ use crate::{
             blue_green_run::BlueGreenRun,
             hook::{HookJob, HookState},
         },
+        check::{CheckId, waiver::Waiver},
+        cluster::ImageFailurePolicy,
         fact::Fact,
         run::{
             action::Action,
@@ -28,6 +30,15 @@ pub(super) fn next_step(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision
     let hook = sides.hook.as_ref()?;
     let job = match &world.observed.hook {
         Fact::Unknown(why) => return Some(Decision::unseen("the pre-promotion hook", why)),
+        // The hook can have been added to the spec after the checks.
+        Fact::Known(None) if needs_verification(world) => {
+            let what = format!(
+                "the cluster requires verified images for Jobs, and baoctl cannot verify the \
+                 pre-promotion hook's image {}",
+                hook.image
+            );
+            return Some(Decision::Halt(Halt::new(HaltReason::HookFailed, what)));
+        }
         Fact::Known(None) => {
             return Some(Decision::Act(Action::RunHook {
                 image: hook.image.clone(),
@@ -82,6 +93,19 @@ pub(super) fn cleared(world: &World<'_>) -> Option<Decision> {
         }
         Fact::Known(_) => None,
     }
+}
+
+fn needs_verification(world: &World<'_>) -> bool {
+    let policy = world
+        .observed
+        .cluster
+        .known()
+        .and_then(|it| it.spec.job_image_policy);
+    policy == Some(ImageFailurePolicy::Block)
+        && !world
+            .run
+            .waivers
+            .contains(&Waiver::IgnoreCheck(CheckId::ImageJobs))
 }
 
 fn deletion(job: &HookJob) -> Decision {

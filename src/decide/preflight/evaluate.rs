@@ -3,10 +3,10 @@
 use self::Function::{Any, OfBlueGreen, OfCluster, OfVersionData, OfVoters, WithLogin};
 use super::{
     Preflight, Restart, access, audit, autopilot, backup, blocked, blue_green, chart, cluster,
-    config, disruption_budget, evaluate_fact, excuse, node_id, nodes, operator, ownership_marks,
-    pending_spec, plugin_stanzas, plugins, problems::Problems, proposal, quota, raft, read_only,
-    replacement, reviewer_token, scaling::Scaling, seal, services, storage, token, trial, version,
-    without_login, without_raft, workload,
+    config, disruption_budget, evaluate_fact, excuse, job_images, node_id, nodes, operator,
+    ownership_marks, pending_spec, plugin_stanzas, plugins, problems::Problems, proposal, quota,
+    raft, read_only, replacement, reviewer_token, scaling::Scaling, seal, services, storage, token,
+    trial, version, without_login, without_raft, workload,
 };
 use crate::model::{
     blue_green::blue_green_run::BlueGreenRun,

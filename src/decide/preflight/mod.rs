@@ -18,6 +18,7 @@ mod excuse;
 mod green_services;
 pub(crate) mod idle;
 mod intent;
+mod job_images;
 mod lock_out;
 pub(crate) mod missing_flags;
 mod no_token;

@@ -1,6 +1,6 @@
 //! Checks of what the operator does before, during and after the run.
 
-use super::{Preflight, doubt, refused_template};
+use super::{Preflight, doubt, job_images, refused_template};
 use crate::{
     decide::{
         assessment::operator_failing,
@@ -171,6 +171,9 @@ pub(super) fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Find
 }
 
 pub(super) fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+    if let Some(finding) = job_images::check_digests(preflight, cluster) {
+        return finding;
+    }
     let policy = preflight.survey.image_failure_policy;
     without_unverified_write(PINNED, preflight, cluster).unwrap_or_else(|| {
         let image = &preflight.run.target.image;

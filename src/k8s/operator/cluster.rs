@@ -106,19 +106,31 @@ fn spec_of(spec: &Value, object: &DynamicObject) -> Option<ClusterSpec> {
         role_bindings: role_bindings::of(object),
         unseal: text(spec, "/unseal/type").unwrap_or_else(|| "static".to_owned()),
         read_replicas: number(spec, "/readReplicas/replicas").unwrap_or_default(),
-        verifies_images: match at(spec, "/imageVerification") {
-            Some(section) => flag(section, "/enabled").unwrap_or_default(),
-            None => text(spec, "/profile").as_deref() == Some("Hardened"),
-        },
+        verifies_images: is_verifying(spec, "/imageVerification"),
+        job_image_policy: is_verifying(spec, JOB_VERIFICATION)
+            .then(|| parse_failure_policy(spec, JOB_VERIFICATION)),
         references: references::of(spec, name),
     })
 }
 
-pub(crate) fn image_failure_policy(object: &DynamicObject) -> ImageFailurePolicy {
-    match text(&object.data, "/spec/imageVerification/failurePolicy").as_deref() {
+const JOB_VERIFICATION: &str = "/operatorImageVerification";
+
+fn is_verifying(spec: &Value, section: &str) -> bool {
+    match at(spec, section) {
+        Some(section) => flag(section, "/enabled").unwrap_or_default(),
+        None => text(spec, "/profile").as_deref() == Some("Hardened"),
+    }
+}
+
+fn parse_failure_policy(spec: &Value, section: &str) -> ImageFailurePolicy {
+    match text(spec, &format!("{section}/failurePolicy")).as_deref() {
         Some("Warn") => ImageFailurePolicy::Warn,
         _ => ImageFailurePolicy::Block,
     }
+}
+
+pub(crate) fn image_failure_policy(object: &DynamicObject) -> ImageFailurePolicy {
+    parse_failure_policy(&object.data["spec"], "/imageVerification")
 }
 
 fn status_of(status: &Value) -> Result<ClusterStatus, PortError> {

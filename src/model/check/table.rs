@@ -129,6 +129,9 @@ checks! {
     ImagePinned "image.pinned" OfCluster(operator::pinned),
         check("the image has a digest, if the cluster verifies images")
         .only(Operator);
+    ImageJobs "image.jobs" OfCluster(job_images::check),
+        check("the images of the hook and the step-down Job are verified, if the cluster requires that")
+        .only(Operator);
     OperatorSpec "operator.spec" Any(pending_spec::check),
         check("the spec has no other change that the operator applies after the run")
         .only(Operator);

@@ -4,8 +4,11 @@ use std::{cell::RefCell, rc::Rc};
 
 use serde_json::{Value, json};
 
-use super::{Cluster, DONE, cluster, on_a_thread};
-use crate::sim::kubernetes::Kind;
+use super::{Cluster, DONE, HALTED, REFUSED, cluster, on_a_thread};
+use crate::{
+    model::{check::finding::Verdict, run::halt::HaltReason},
+    sim::kubernetes::{Key, Kind},
+};
 
 const BLUE_GREEN: &str = "baoctl upgrade bluegreen prod -n vault --to 2.6.2 --as-operator";
 const ROLLING: &str =
@@ -53,5 +56,60 @@ fn the_pod_of_each_job_has_the_operators_labels_and_pull_secrets() {
                 true
             );
         }
+    });
+}
+
+const WAIVER: &str = "--ignore-check image.jobs";
+
+fn verify_jobs(policy: &str) -> Value {
+    json!({ "operatorImageVerification": { "enabled": true, "failurePolicy": policy } })
+}
+
+#[test]
+fn a_job_whose_image_must_be_verified_needs_its_own_waiver_and_a_digest() {
+    on_a_thread(|| {
+        let image = json!({ "image": format!("registry.example/job@sha256:{}", "a".repeat(64)) });
+        let hook = json!({ "blueGreen": { "verification": { "prePromotionHook": image } } });
+        for (shape, line, pinned) in [(HOOKED, BLUE_GREEN, &hook), ("", ROLLING, &image)] {
+            let mut cluster = with_spec(shape, &verify_jobs("Block"));
+            cluster.ends(&format!("{line} {WAIVER}"), REFUSED);
+            assert_eq!(cluster.finding("image.pinned").verdict, Verdict::Fail);
+            cluster.edit_spec(&json!({ "upgrade": pinned }));
+            cluster.ends(
+                &format!("{line} --ignore-check image.verification"),
+                REFUSED,
+            );
+            assert_eq!(cluster.finding("image.jobs").verdict, Verdict::Fail);
+            let template = capture_job_template(&mut cluster, &format!("{line} {WAIVER}"));
+            assert_eq!(template["spec"]["containers"][0]["image"], image["image"]);
+        }
+    });
+}
+
+#[test]
+fn verification_of_jobs_stops_no_run_that_has_no_job_or_whose_policy_only_warns() {
+    on_a_thread(|| {
+        let direct = ROLLING.replace("via job", "via direct");
+        with_spec("", &verify_jobs("Block")).ends(&direct, DONE);
+        let mut cluster = with_spec("", &verify_jobs("Warn"));
+        cluster.ends(ROLLING, DONE);
+        assert_eq!(cluster.finding("image.jobs").verdict, Verdict::Warn);
+    });
+}
+
+#[test]
+fn a_hook_does_not_run_if_verification_is_turned_on_during_the_run() {
+    on_a_thread(|| {
+        let mut cluster = with_spec(HOOKED, &json!({}));
+        cluster.meanwhile = Some(Box::new(|world| {
+            let now = world.now();
+            let key = Key::new(Kind::KubebaoCluster, "vault", "prod");
+            let patch = json!({ "spec": verify_jobs("Block") });
+            world.kubernetes.pods().len() > 3 && world.kubernetes.edit(&key, patch, "kubectl", now)
+        }));
+        cluster.ends(BLUE_GREEN, HALTED);
+        let halt = cluster.result().halt.expect("a halt");
+        assert_eq!(halt.reason, HaltReason::HookFailed);
+        assert!(cluster.stored(Kind::Job, "prod-validation-hook").is_null());
     });
 }
