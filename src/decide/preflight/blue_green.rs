@@ -91,8 +91,8 @@ pub(super) fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     })
 }
 
-/// Green's pods use the same certificate as blue's, so it must cover their names.
-pub(super) fn certificate(preflight: &Preflight<'_>) -> Finding {
+/// Green's pods use the same certificate as blue's, so it must cover their names if it covers blue's.
+pub(super) fn certificate(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     const ID: CheckId = CheckId::ColoursCertificate;
     if preflight.run.abandoned.is_some() {
         return Finding::skipped(ID, "an abort or rollback creates no green pods");
@@ -106,6 +106,10 @@ pub(super) fn certificate(preflight: &Preflight<'_>) -> Finding {
         "the server certificate",
         &preflight.survey.certificate,
         |certificate| {
+            let blue = run.blue.pod(&preflight.intent.cluster.name, 0);
+            if certificate.not_for.contains(&blue) {
+                return Finding::pass(ID, "the servers share one TLS name");
+            }
             let names: Vec<&str> = certificate.not_for.iter().map(PodName::as_str).collect();
             if names.is_empty() {
                 return Finding::pass(ID, "the certificate covers the green pods");

@@ -64,7 +64,7 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
             None => Fact::not_read("the cluster resource could not be read"),
         }
     };
-    let made = made(&observed, run);
+    let certified = list_certified_pods(&observed, run);
     let pods: Vec<PodName> = observed
         .workloads()
         .flat_map(|workload| &workload.pods)
@@ -94,7 +94,7 @@ pub(crate) async fn survey<K: Kube, B: BaoNodes, C: Clock>(
         config,
         token(ports, &observed, leader.clone(), Needs::of(run)),
         kube.lease(),
-        certificate(&nodes, leader, &made),
+        certificate(&nodes, leader, &certified),
         room,
         kube.claims(&pods),
         kube.kube_nodes(&hosts),
@@ -385,13 +385,16 @@ fn free_bytes(run: &RunRecord, access: &Access) -> Fact<Option<u64>> {
     }
 }
 
-/// The names of the green pods that the run creates. Empty unless it is a blue/green run that has
-/// not been abandoned.
-fn made(observed: &Observation, run: &RunRecord) -> Vec<PodName> {
+/// The pods to look for in the certificate: green's, and one of blue's to compare with. Empty unless it
+/// is a blue/green run that has not been abandoned.
+fn list_certified_pods(observed: &Observation, run: &RunRecord) -> Vec<PodName> {
     match (&run.blue_green, observed.cluster.known()) {
-        (Some(colours), Some(cluster)) if run.abandoned.is_none() => colours
-            .green
-            .pods(&cluster.reference.name, run.target.replicas),
+        (Some(colours), Some(cluster)) if run.abandoned.is_none() => {
+            let name = &cluster.reference.name;
+            let mut pods = colours.green.pods(name, run.target.replicas);
+            pods.push(colours.blue.pod(name, 0));
+            pods
+        }
         _ => Vec::new(),
     }
 }

@@ -227,7 +227,7 @@ checks! {
     ColoursRoom "colours.room" Any(quota::check),
         check("the namespace's quotas allow the green pods")
         .only(BlueGreen).needs(&[BlueGreenReads]);
-    ColoursCertificate "colours.certificate" Any(blue_green::certificate),
+    ColoursCertificate "colours.certificate" OfBlueGreen(blue_green::certificate),
         check("the server certificate covers the names of the green pods")
         .only(BlueGreen).needs(&[Leader]).excused_by(&[WaitIfUnknown]);
     ColoursHook "colours.hook" OfBlueGreen(blue_green::hook),

@@ -243,7 +243,7 @@ fn resource_quotas_must_allow_the_green_pods() {
 
 #[test]
 fn the_certificate_must_be_valid_for_the_green_pods() {
-    let cases: [(Mutation, Verdict); 3] = [
+    let cases: [(Mutation, Verdict); 4] = [
         (with_blue_green, Verdict::Pass),
         (
             |f| {
@@ -259,6 +259,16 @@ fn the_certificate_must_be_valid_for_the_green_pods() {
                 }
             },
             Verdict::Fail,
+        ),
+        (
+            |f| {
+                with_blue_green(f);
+                let run = f.run.blue_green.as_ref().expect("colours");
+                if let Fact::Known(certificate) = &mut f.survey.certificate {
+                    certificate.not_for = vec![run.green.pod("prod", 0), run.blue.pod("prod", 0)];
+                }
+            },
+            Verdict::Pass,
         ),
         (
             |f| {
