@@ -32,6 +32,7 @@ pub use super::{
     leader_since::LeaderSince,
     member_request::MemberRequest,
     outage_watch::OutageWatch,
+    readiness::Readiness,
     recent_commits::Commits,
     refused_eviction::Refusal,
     render_window::RenderWindow,
@@ -63,6 +64,8 @@ pub struct History {
     pub fingerprint: Vec<String>,
     /// When `fingerprint` last changed.
     pub still_since: Duration,
+    /// When a pod last became Ready.
+    pub readiness: Readiness,
     /// The current blockers, each with the time at which its wait began.
     pub waits: Vec<(Blocker, Duration)>,
     /// The step-downs that this process requested, oldest first.
@@ -123,6 +126,7 @@ impl History {
     pub fn observe(&mut self, observed: &Observation, now: Duration) {
         self.observe_leader(observed, now);
         self.stranded.observe(observed, now);
+        self.readiness.observe(observed, now);
         if let Some(members) = observed.membership.known()
             && self.members.as_ref() != Some(members)
         {

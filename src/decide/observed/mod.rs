@@ -9,6 +9,7 @@ pub(super) mod leader_since;
 pub(super) mod member_request;
 pub mod operator_idle;
 pub(super) mod outage_watch;
+pub(super) mod readiness;
 pub mod recent_commits;
 pub(super) mod refused_eviction;
 pub(super) mod render_window;

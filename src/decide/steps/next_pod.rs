@@ -81,6 +81,13 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
             if kind == Pool::Voters && !blockers.is_empty() {
                 return Decision::Wait { blockers };
             }
+            // The operator's pods have no preStop hook, so clients would reach this one after it has stopped.
+            if let Some(added) = world.history.readiness.just_added(world.now)
+                && world.run.kind().replaces_operator()
+            {
+                let pods = vec![added.clone()];
+                return Decision::wait(Blocker::EndpointsLag { pods });
+            }
             release(world, workload, kind, pod, old)
         }
         None if workload.replicas == 1 => release(world, workload, kind, leader, old),
