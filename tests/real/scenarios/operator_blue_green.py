@@ -74,8 +74,6 @@ def _remove_role_access(ctx: Context, cluster: OperatedCluster, user: User) -> N
 def metrics(ctx: Context) -> Entry:
     """Each Service reaches green, and the read replica restarts once, although 2.7 changes its listener."""
     with under_load(ctx, TO, _TO_2_7, blue_green=True, spec=_SPEC) as (cluster, beside):
-        # The watch cannot tell blue's demoted servers from voters.
-        beside.led_early = True
         user, earlier = (User(ctx, cluster, "--for", "bluegreen", _OVERRIDE) for _ in range(2))
         upgrade = ("upgrade bluegreen", "--to", _TO_2_7, *consent(_TO_2_7), _OVERRIDE, "--yes")
         _remove_role_access(ctx, cluster, earlier)
