@@ -21,9 +21,8 @@ pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 /// `tests/real/pins/kubernetes/prebuilt.txt`.
 pub const KUBERNETES: [&str; 1] = ["1.34.3"];
 
-/// The commit of <https://github.com/dc-tec/openbao-operator> that was run on real clusters. The
-/// simulated cluster reproduces the Kubernetes objects that this commit creates.
-const OPERATOR: [&str; 1] = ["002fbdd"];
+/// The releases and the commit of the operator that `tests/real/run --operator` accepts.
+const OPERATOR: [&str; 3] = ["0.6.3", "0.7.1", "002fbdd"];
 
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     let mut info = this();
