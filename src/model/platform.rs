@@ -164,7 +164,7 @@ pub enum Support {
     Known,
     /// The operator has this later major and minor version, but shows no other protocol.
     Untested(u64, u64),
-    /// The operator keeps state that baoctl's writes would contradict (P50).
+    /// The operator keeps state that baoctl's writes would contradict (P65).
     UnknownProtocol,
 }
 
@@ -266,7 +266,7 @@ impl OperatorProfile {
     }
 
     /// Returns true if the operator validates the version and the image before it renders anything, and
-    /// clears `status.workload.lastError` once it succeeds (P37, P51).
+    /// clears `status.workload.lastError` once it succeeds (P37, P66).
     pub(crate) fn validates_target(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)
     }

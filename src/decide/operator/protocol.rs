@@ -1,6 +1,6 @@
 //! Keeps baoctl from changing the objects of an operator whose protocol it does not know. After such a
 //! change, that operator can ignore the cluster while its conditions stay healthy
-//! (`docs/facts/operator.md` P50).
+//! (`docs/facts/operator.md` P65).
 
 use serde_json::json;
 

@@ -1,5 +1,5 @@
 //! Whether the operator runs, and has applied the spec. Its conditions do not show that
-//! (`docs/facts/operator.md` P51).
+//! (`docs/facts/operator.md` P66).
 
 use crate::model::{
     cluster::{Cluster, ControllerError},

@@ -1,5 +1,5 @@
 //! The versions and images that baoctl could run, but that stop the operator once they are in the spec
-//! (`docs/facts/operator.md` P51).
+//! (`docs/facts/operator.md` P66).
 
 use crate::{
     decide::facts::image_version,

@@ -169,7 +169,7 @@ fn support(object: Option<&DynamicObject>, sets: &[Rc<StatefulSet>]) -> Support 
     }
 }
 
-/// Whether the operator after 0.7 has written the status (P50). If it was installed during a pause, it has
+/// Whether the operator after 0.7 has written the status (P65). If it was installed during a pause, it has
 /// written only its conditions. An earlier operator keeps those, but does not renew them.
 fn has_later_protocol(status: &Value) -> bool {
     let seen_by = |kind: &str| {

@@ -116,7 +116,7 @@ fn obstacle(shape: &Shape, resource: &Value) -> Option<(&'static str, String)> {
     is_blocked.then(|| ("ImageVerificationFailed", "no signature matches".to_owned()))
 }
 
-/// Describes an image without a digest whose tag is another version than the spec's, by any suffix (P51).
+/// Describes an image without a digest whose tag is another version than the spec's, by any suffix (P66).
 fn tag_mismatch(spec: &Value) -> Option<String> {
     let image = spec["image"].as_str().filter(|it| !it.contains('@'))?;
     let (_, tag) = image.rsplit_once(':')?;
