@@ -23,17 +23,11 @@ _REFUSED, _PAUSED = 3, 7
 _SPEC = {"observability": {"metrics": {"enabled": True}}, "readReplicas": {"replicas": 1}}
 
 
-def _endpoints(cluster: OperatedCluster, service: str) -> set[str]:
-    selector = f"kubernetes.io/service-name={service}"
-    slices = cluster.api.get(cluster.shape.path("endpointslices"), labelSelector=selector)["items"]
-    return {endpoint["targetRef"]["name"] for it in slices for endpoint in it["endpoints"] or ()}
-
-
 def _check_routes(cluster: OperatedCluster, revision: str, *services: str) -> bool:
     """Returns True, so that `until` can repeat it."""
     prefix = f"{cluster.name}-{revision}-"
     for service in services:
-        pods = _endpoints(cluster, service)
+        pods = cluster.endpoints(service)
         check(pods and all(it.startswith(prefix) for it in pods), f"Service {service} reaches {pods}, not {prefix}*")
     return True
 
@@ -52,7 +46,7 @@ def _copy_public_service(cluster: OperatedCluster, name: str, is_owned: bool) ->
     spec = {key: public["spec"][key] for key in ("selector", "ports")}
     cluster.api.create(cluster.shape.path("services"), {"metadata": metadata, "spec": spec})
     cluster.patch("services", name, {"metadata": {"annotations": None}}, "kubectl-patch")
-    until(lambda: _endpoints(cluster, name), 30, f"Service {name} has endpoints")
+    until(lambda: cluster.endpoints(name), 30, f"Service {name} has endpoints")
 
 
 def _finding(run: Baoctl, check_id: str) -> dict[str, Any]:

@@ -76,7 +76,8 @@ def after_switch(ctx: Context) -> Entry:
     user, flags = User(ctx, cluster, "--for", "bluegreen", "--as-operator"), ("--as-operator", "--yes")
     upgrade = partial(user.run, "upgrade bluegreen", "--to", TO, *consent(TO), *flags)
     runs = [upgrade("--until", "ready", expect=_PAUSED)]
-    check(_endpoints(cluster) == set(blue), f"before the cutover, the Service has {_endpoints(cluster)}")
+    served = cluster.endpoints(f"{cluster.name}-public")
+    check(served == set(blue), f"before the cutover, the Service has {served}")
     runs.append(user.run("upgrade abort", *flags))
     status = cluster.status()["blueGreen"]
     check(idle.items() <= status.items() and "blueRevision" not in status, f"the abort left {status}")
@@ -114,12 +115,6 @@ def migration(ctx: Context) -> Entry:
 def _claims(cluster: OperatedCluster) -> set[str]:
     claims = [it["metadata"] for it in cluster.objects("persistentvolumeclaims")]
     return {it["uid"] for it in claims if "deletionTimestamp" not in it}
-
-
-def _endpoints(cluster: OperatedCluster) -> set[str]:
-    selector = f"kubernetes.io/service-name={cluster.name}-public"
-    slices = cluster.api.get(cluster.shape.path("endpointslices"), labelSelector=selector)["items"]
-    return {endpoint["targetRef"]["name"] for it in slices for endpoint in it["endpoints"] or ()}
 
 
 def _check_migratable(cluster: OperatedCluster) -> None:
