@@ -257,11 +257,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     }
 
     /// The message and the next steps of a finished repair. `before` is the view that it was planned with.
-    pub(super) async fn succeeded(
-        &self,
-        repair: &Repair,
-        before: &View,
-    ) -> (String, Vec<NextStep>) {
+    async fn succeeded(&self, repair: &Repair, before: &View) -> (String, Vec<NextStep>) {
         let cluster = &self.session.cluster;
         let hold = self.session.kubernetes.kube.chart_hold();
         if let Some(migration) = &repair.migration {
@@ -296,18 +292,27 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         (message, steps)
     }
 
-    /// Fails if the repair has given the operator a new error. A cancellation promises no working cluster.
-    pub(super) async fn await_operator(
+    /// The result of a finished repair. It fails if the repair has given the operator a new error.
+    pub(super) async fn finished(
         &self,
         repair: &Repair,
+        before: &View,
         stop: &Stop,
-    ) -> Result<Option<String>, Error> {
-        if repair.goal == Goal::Cancel {
-            return Ok(None);
+    ) -> UpgradeResult {
+        let (message, steps) = Box::pin(self.succeeded(repair, before)).await;
+        let mut result = UpgradeResult::new(ExitCode::Ok);
+        // A cancellation promises no working cluster.
+        if repair.goal != Goal::Cancel {
+            let done = format!("the {} has finished", repair.goal.noun());
+            let known = self.session.cluster.status.workload_error.as_ref();
+            match Box::pin(acceptance::await_operator(self.session, stop, &done, known)).await {
+                Ok(warning) => result.warnings.extend(warning),
+                Err(error) => result = failed(&error),
+            }
         }
-        let done = format!("the {} has finished", repair.goal.noun());
-        let known = self.session.cluster.status.workload_error.as_ref();
-        acceptance::await_operator(self.session, stop, &done, known).await
+        result.message = Some(message);
+        result.advise(steps);
+        result
     }
 
     pub(super) async fn halted(

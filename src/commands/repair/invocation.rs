@@ -10,7 +10,6 @@ use std::{
 use futures::future::{Either, select};
 
 use super::Process;
-use super::ending::failed;
 use crate::{
     bao::{BaoClient, RepairTransport},
     cli::recovery::RepairArgs,
@@ -153,16 +152,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let (mut result, record) =
             match Box::pin(self.engine.run(&plan.repair, holder, &stop)).await {
                 Ok(repair) => {
-                    let (message, steps) = Box::pin(self.succeeded(&repair, &view)).await;
-                    let mut result = match Box::pin(self.await_operator(&repair, &stop)).await {
-                        Ok(warning) => {
-                            warnings.extend(warning);
-                            UpgradeResult::new(ExitCode::Ok)
-                        }
-                        Err(error) => failed(&error),
-                    };
-                    result.message = Some(message);
-                    result.advise(steps);
+                    let mut result = Box::pin(self.finished(&repair, &view, &stop)).await;
+                    warnings.append(&mut result.warnings);
                     (result, Some(repair))
                 }
                 Err(Failure::Refused(_)) if self.engine.has_found_migration() => {

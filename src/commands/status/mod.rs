@@ -388,15 +388,8 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         assessment.notes.push(note);
         assessment.before_restart = Some(trial);
     }
-    let cluster = observed.cluster.known();
-    let is_unprotected =
-        |it: &Cluster| it.spec.paused == Some(true) && it.spec.backup_schedule.is_some();
-    if cluster.is_some_and(is_unprotected) {
-        let note = "the operator takes no backups while it is paused";
-        assessment.notes.push(note.to_owned());
-    }
-    let unknown_protocol = protocol::obstacle(&session.cluster);
-    assessment.notes.extend(unknown_protocol.map(|it| it.0));
+    let cluster = observed.cluster.known().unwrap_or(&session.cluster);
+    assessment.notes.extend(operator::notes(cluster));
     let leftovers = absent_servers::scale_up_warning(&observed, &evidence.inventory);
     status.next_steps.extend(leftovers);
     report_login(&mut status, session, &observed);
@@ -406,11 +399,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     assessment.withhold_restarts();
     status.advise(assessment.permitted(&status.next_steps));
     Report {
-        unchecked: if storage.is_none() {
-            unchecked(&observed, &evidence)
-        } else {
-            None
-        },
+        unchecked: unchecked(&observed, &evidence).filter(|_| storage.is_none()),
         create_account: session.step_to_create_account(),
         status,
         assessment,

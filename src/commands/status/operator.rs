@@ -1,8 +1,8 @@
-//! Finds out whether the cluster's operator runs.
+//! What `status` says about the cluster's operator.
 
 use crate::{
     commands::connect::session::KubeSession,
-    decide::operator::reconciliation,
+    decide::operator::{protocol, reconciliation},
     k8s,
     model::cluster::Cluster,
     ports::{Clock, within},
@@ -27,4 +27,14 @@ pub(super) async fn why_stopped<C: Clock>(
          it runs"
             .to_owned()
     })
+}
+
+/// What a user could expect of the operator or of baoctl, and does not get.
+pub(super) fn notes(cluster: &Cluster) -> impl Iterator<Item = String> {
+    let skips_backups = cluster.spec.paused == Some(true) && cluster.spec.backup_schedule.is_some();
+    let backups =
+        skips_backups.then(|| "the operator takes no backups while it is paused".to_owned());
+    backups
+        .into_iter()
+        .chain(protocol::obstacle(cluster).map(|it| it.0))
 }

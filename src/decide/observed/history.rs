@@ -42,6 +42,7 @@ pub use super::{
 
 /// What this process has observed and done so far.
 #[derive(Debug, Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent observations")]
 pub struct History {
     /// The most recent agreed leader, and since when it has led.
     pub leader: Option<LeaderSince>,

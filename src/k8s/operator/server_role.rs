@@ -88,6 +88,6 @@ fn find_pod_names(role: &mut Role) -> Option<&mut Vec<String>> {
         rule.resources.iter().flatten().any(|it| it == "pods")
             && rule.verbs.iter().any(|it| it == "patch")
     };
-    let rule = role.rules.iter_mut().flatten().find(patches_pods)?;
-    rule.resource_names.as_mut().filter(|it| !it.is_empty())
+    let found = role.rules.iter_mut().flatten().find(patches_pods)?;
+    found.resource_names.as_mut().filter(|it| !it.is_empty())
 }

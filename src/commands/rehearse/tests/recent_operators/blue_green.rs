@@ -154,7 +154,7 @@ fn an_upgrade_is_refused_if_a_users_service_selects_blue() {
     on_a_thread(|| {
         let mut cluster = blue_green("");
         cluster.copy_public_service("clients", |it| {
-            it["metadata"]["ownerReferences"] = json!([])
+            it["metadata"]["ownerReferences"] = json!([]);
         });
         cluster.ends(&format!("{UPGRADE} --as-operator"), REFUSED);
         assert_eq!(cluster.record(), None);
