@@ -162,12 +162,12 @@ def during_backup(ctx: Context) -> Entry:
     return entry(FROM, TO, [first, last], beside)
 
 
-def _lose_volumes(cluster: OperatedCluster, *ordinals: int) -> None:
+def _lose_last_volume(cluster: OperatedCluster) -> None:
+    """Kubernetes creates neither the pod nor its claim again while an earlier pod is not Ready."""
     api = cluster.api.acting_as(names.OPERATOR_USER)
-    for ordinal in ordinals:
-        api.delete(cluster.shape.path(_CLAIMS, f"data-{NAME}-{ordinal}"))
-        api.delete(cluster.shape.path("pods", f"{NAME}-{ordinal}"), {"gracePeriodSeconds": 1})
-    until(lambda: len(cluster.objects(_CLAIMS)) == 3 - len(ordinals), 60, "the claims are gone", every=0.5)
+    api.delete(cluster.shape.path(_CLAIMS, f"data-{NAME}-2"))
+    api.delete(cluster.shape.path("pods", f"{NAME}-2"), {"gracePeriodSeconds": 1})
+    until(lambda: len(cluster.objects(_CLAIMS)) == 2, 60, "the claim is gone", every=0.5)
 
 
 def repairs_in_a_row(ctx: Context) -> Entry:
@@ -182,10 +182,9 @@ def repairs_in_a_row(ctx: Context) -> Entry:
         case.run("repair member", f"{NAME}-0", "--as-operator")
         cluster.place_leader(0)
         recovery = case.lose_quorum(0)
-        until(lambda: not cluster.node(0).ready, 90, "the survivor is not Ready", every=0.5)
-        _lose_volumes(cluster, 1, 2)
+        _lose_last_volume(cluster)
         case.run("repair quorum", *recovery, "--as-operator", "--accept-data-loss")
-    managers = {it["manager"] for it in cluster.object(_CLAIMS, f"data-{NAME}-1")["metadata"]["managedFields"]}
+    managers = {it["manager"] for it in cluster.object(_CLAIMS, f"data-{NAME}-2")["metadata"]["managedFields"]}
     check("baoctl" in managers, f"the repair has not created a claim, which has the managers {managers}")
     user = User(ctx, cluster, "--for", "rolling", "--as-operator")
     cluster.wait()
