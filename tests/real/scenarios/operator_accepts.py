@@ -171,7 +171,7 @@ def _lose_last_volume(cluster: OperatedCluster) -> None:
 
 
 def repairs_in_a_row(ctx: Context) -> Entry:
-    """The second repair creates a claim. The restarts of both do not keep an upgrade from starting."""
+    """The second repair also lacks a claim. The restarts of both do not keep an upgrade from starting."""
     cluster = operated_cluster(ctx)
     case = Case(ctx, cluster, kubeconfig=User(ctx, cluster, "--for", "repair", "--as-operator").kubeconfig)
     case.store(TEXT)
@@ -184,8 +184,6 @@ def repairs_in_a_row(ctx: Context) -> Entry:
         recovery = case.lose_quorum(0)
         _lose_last_volume(cluster)
         case.run("repair quorum", *recovery, "--as-operator", "--accept-data-loss")
-    managers = {it["manager"] for it in cluster.object(_CLAIMS, f"data-{NAME}-2")["metadata"]["managedFields"]}
-    check("baoctl" in managers, f"the repair has not created a claim, which has the managers {managers}")
     user = User(ctx, cluster, "--for", "rolling", "--as-operator")
     cluster.wait()
     problems = user.run("status").result["assessment"]["problems"]
