@@ -458,16 +458,28 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
                 it.servers[1].next.initializes_itself = true;
             }),
             ("partition", |it| {
-                it.world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
-                    partition: 1,
-                    max_unavailable_above_one: false,
-                };
+                set_partition(it);
+                it.world.voters_mut().current_revision = "earlier".to_owned();
             }),
             ("read replicas in", |it| {
                 it.world.observed.read_replicas = Fact::Known(Some(it.world.voters().clone()));
             }),
         ],
     );
+}
+
+fn set_partition(case: &mut Case) {
+    case.world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
+        partition: 1,
+        max_unavailable_above_one: false,
+    };
+}
+
+#[test]
+fn a_new_cluster_is_reinitialized_before_the_operator_removes_its_partition() {
+    let mut case = reinitialize();
+    set_partition(&mut case);
+    assert_eq!(case.plan(None).map(drop), Ok(()));
 }
 
 #[test]

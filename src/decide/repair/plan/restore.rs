@@ -188,10 +188,10 @@ impl Draft<'_> {
             return Err(Refusal::new("the StatefulSet has no replicas"));
         };
         let is_reconciled = self.cluster.platform().is_reconciled();
-        let is_only_paused = !is_reconciled
-            && self.set.partition() == Some(ALL_PODS)
+        // The operator also adds servers under a partition, and removes it only after they are Ready.
+        let is_harmless = (is_reconciled || self.set.partition() == Some(ALL_PODS))
             && !self.set.withholds_template();
-        if self.set.partition() > Some(0) && !is_only_paused {
+        if self.set.partition() > Some(0) && !is_harmless {
             let why = "the StatefulSet's partition keeps some pods on another template".to_owned();
             return Err(if is_reconciled {
                 self.status(why)
