@@ -4,15 +4,19 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::adapter::{adapter, cluster, locked_world, voters};
+use super::{
+    adapter::{adapter, cluster, locked_world, voters},
+    world::{Shared, World},
+};
 use crate::{
     k8s,
     model::names::PodName,
     ports::{
         Checkpoints, Clock, Freshness, Leases, PortError, Workloads,
         WriteMode::{DryRun, Real},
+        repair::RepairKube as _,
     },
-    sim::kubernetes::{Caller, Key, Kind, OPERATOR},
+    sim::kubernetes::{Caller, Key, Kind, Lock, OPERATOR, fixture::Fixture},
 };
 
 #[tokio::test]
@@ -110,4 +114,24 @@ async fn a_step_down_job_succeeds_and_leaves_no_active_job() {
         ("prod-0", true)
     );
     assert_eq!(kube.active_jobs(&seen).await, Ok(Vec::new()));
+}
+
+#[tokio::test]
+async fn a_repair_creates_a_missing_claim_only_with_the_identity_that_passes_the_lock() {
+    let fixture = Fixture {
+        lock: Lock::Since0_4,
+        ..Fixture::new("2.6.2")
+    };
+    let claim = Key::new(Kind::PersistentVolumeClaim, "vault", "data-prod-3");
+    for operator in [None, Some(Caller::operator())] {
+        let shared = Shared::new(World::at_rest(&fixture));
+        let passes = operator.is_some();
+        let kube = shared.adapter(Caller::admin("jane"), operator);
+        let set = voters(&kube, Freshness::Fresh).await;
+        let created = kube
+            .create_server(&set, &PodName::of("prod", 3), Real)
+            .await;
+        assert_eq!(created.is_ok(), passes, "{created:?}");
+        assert_eq!(shared.world().kube.object(&claim).is_some(), passes);
+    }
 }
