@@ -21,8 +21,8 @@ pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 /// `tests/real/pins/kubernetes/prebuilt.txt`.
 pub const KUBERNETES: [&str; 1] = ["1.34.3"];
 
-/// The releases and the commit of the operator that `tests/real/run --operator` accepts.
-const OPERATOR: [&str; 3] = ["0.6.3", "0.7.1", "002fbdd"];
+/// The operator releases beside which the real scenarios have passed.
+const OPERATOR: [&str; 1] = ["0.7.1"];
 
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     let mut info = this();
@@ -80,6 +80,7 @@ mod tests {
     fn only_versions_of_real_upgrades_are_reported_as_tested() {
         let tested = this().tested;
         assert_eq!(tested.openbao, real("OpenBao"));
+        assert_eq!(tested.operator, real("Operator"));
         assert_eq!(tested.kubernetes, real("Kubernetes"));
     }
 }
