@@ -82,7 +82,8 @@ def vendor_tag(ctx: Context) -> Entry:
         finding = next(it for it in refused.result["findings"] if it["id"] == "version.image-tag")
         pinned = f"{image}@sha256:{ctx.stack.digest(image_of(TO)).rpartition(':')[2]}"
         words = [it.replace("IMAGE", pinned) for it in _printed(finding["nextSteps"])]
-        first = Baoctl(ctx, *words, "--yes", "--verify", "false", kubeconfig=user.kubeconfig).finish(_HALTED)
+        only_at_start = ("--verify", 'test "$BAOCTL_PHASE" = start')
+        first = Baoctl(ctx, *words, "--yes", *only_at_start, kubeconfig=user.kubeconfig).finish(_HALTED)
 
         cluster.patch("openbaoclusters", NAME, {"metadata": {"labels": {"edited": "true"}}}, "kubectl-label")
         until(lambda: not _is_degraded(cluster), 30, "the paused operator resets Degraded")
