@@ -95,6 +95,8 @@ def vendor_tag(ctx: Context) -> Entry:
     cluster.change({"paused": True})
     _set_current_version(cluster, FROM)
     check("version-differs" in (found := _problems(user)), f"status reports {found}")
+    # Otherwise, the operator would run an upgrade of its own.
+    _set_current_version(cluster, TO)
     cluster.change({"paused": None})
     cluster.expect(TO)
     return entry(FROM, TO, [first, last], beside)
