@@ -34,7 +34,7 @@ fn version_differs(cluster: &Cluster, observed: &Observation) -> Option<Problem>
         let message = format!("the voters run {running}, but status.currentVersion is {recorded}");
         Problem::new(ProblemId::VersionDiffers, message).steps([NextStep::note(format!(
             "Make sure that spec.version and spec.image both name {running}, and then let the \
-             operator run. It corrects its status"
+             operator run"
         ))])
     })
 }
