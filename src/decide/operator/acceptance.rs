@@ -13,7 +13,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(70);
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Acceptance<'a> {
-    /// The operator has accepted the result, or is not expected to: it is paused, or records nothing.
+    /// The operator has accepted the result, or is paused.
     Settled,
     Pending,
     /// No operator runs.
@@ -24,7 +24,7 @@ pub(crate) enum Acceptance<'a> {
     Unknown,
 }
 
-/// `generation` is the first that was read after the run, and `waited` is the time since the run.
+/// Requires an operator that records what it applies. `generation` is the first that was read after the run, and `waited` is the time since the run.
 pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -> Acceptance<'_> {
     let after = |limit, outcome| {
         if waited < limit {
@@ -36,10 +36,11 @@ pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -
     let (Some(_), Some(voters)) = (observed.cluster.known(), observed.voters.known()) else {
         return after(PATIENCE, Acceptance::Unknown);
     };
-    let (Some(cluster), Some(has_voters)) = (unpaused(observed), has_applied(voters, generation))
-    else {
+    let Some(cluster) = unpaused(observed) else {
         return Acceptance::Settled;
     };
+    // A StatefulSet that baoctl has created has no record until the operator applies the spec to it.
+    let has_voters = has_applied(voters, generation) == Some(true);
     let error = stopping_error(observed);
     if error.is_none() {
         let mut sets = observed.workloads();

@@ -211,3 +211,17 @@ fn the_operator_does_not_replace_read_replicas_again_after_an_abort_or_a_rollbac
         }
     });
 }
+
+#[test]
+fn an_upgrade_ends_only_when_the_operator_has_applied_the_spec_to_green() {
+    on_a_thread(|| {
+        let mut cluster = blue_green("");
+        cluster.world.lock().operator.kill();
+        cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
+        let warnings = cluster.result().warnings;
+        assert!(
+            warnings.iter().any(|it| it.contains("has not responded")),
+            "{warnings:?}"
+        );
+    });
+}
