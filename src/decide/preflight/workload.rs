@@ -202,6 +202,10 @@ pub(super) fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) ->
         .collect();
     if odd.is_empty() {
         Finding::pass(ID, workload.update_revision.clone())
+    } else if preflight.run.is_restart()
+        && declared::awaits_restart(&preflight.survey.observed, workload)
+    {
+        Finding::pass(ID, "the restart gives each pod the current template")
     } else if replaces_stopped_rollout(preflight, workload) {
         Finding::pass(
             ID,

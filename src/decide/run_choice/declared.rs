@@ -8,7 +8,7 @@ use crate::{
         cluster::Cluster,
         fact::Fact,
         image::{repository, tag},
-        kubernetes::workload::{Pod, Workload},
+        kubernetes::workload::{Pod, UpdateStrategy, Workload},
         observation::Observation,
         server::node::NodeView,
         version::Version,
@@ -123,6 +123,19 @@ fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
     let revision = cluster.declared_revision();
     let mut images = voters.pods.iter().filter_map(|pod| pod.image.as_deref());
     cluster.status.blue_revision() != Some(&revision) && images.any(is_other)
+}
+
+/// Whether a restart is the only way to apply the voters' template. With the strategy `BlueGreen`, the
+/// operator replaces no pod, and each upgrade leaves the pods on an older template (P34). That excludes a new
+/// image, which needs an upgrade, and a blue whose Service selects the revision of its present pods.
+pub(crate) fn awaits_restart(observed: &Observation, set: &Workload) -> bool {
+    observed.cluster.known().is_some_and(|cluster| {
+        let blue = cluster.status.blue_revision();
+        cluster.spec.blue_green
+            && set.strategy == UpdateStrategy::OnDelete
+            && blue.is_some_and(|it| it.controller_revision().is_none())
+            && !has_new_image(cluster, observed)
+    })
 }
 
 /// Returns `spec.image` if the spec declares an upgrade to `version` that is not finished.

@@ -1,6 +1,7 @@
 //! Chooses the restart run: a new one, or the unfinished one.
 
 use super::{
+    declared::awaits_restart,
     new_run::Beginning,
     pause::declared_upgrade,
     refusal::{Refusal, parse_version, unfinished_run},
@@ -26,9 +27,9 @@ pub(super) fn refuse_during_upgrade(run: &RunRecord, cluster: &ClusterRef) -> Re
     }
 }
 
-/// Builds the record of a new restart. Every pod must match its template, because the restart would
-/// otherwise apply a change; `if_changed` is the next step to suggest if one does not. If `version`
-/// is given, it is used instead of the version in the status.
+/// Builds the record of a new restart. It must not apply a change that belongs to an upgrade or to the
+/// operator; `if_changed` is the next step to suggest then. If `version` is given, it is used instead of
+/// the version in the status.
 pub(super) fn new_record(
     beginning: &Beginning<'_>,
     version: Option<&Version>,
@@ -102,7 +103,8 @@ fn describe_unfinished_rollout(cluster: &Cluster, observed: &Observation) -> Opt
         return Some("a blue/green upgrade is unfinished".to_owned());
     }
     let behind = |(workload, pod): &(&Workload, &Pod)| {
-        !workload.is_observed() || pod.revision != workload.update_revision
+        !workload.is_observed()
+            || pod.revision != workload.update_revision && !awaits_restart(observed, workload)
     };
     let (workload, pod) = all_pods(observed).find(behind)?;
     Some(format!(

@@ -225,3 +225,22 @@ fn an_upgrade_ends_only_when_the_operator_has_applied_the_spec_to_green() {
         );
     });
 }
+
+#[test]
+fn a_restart_gives_the_pods_the_template_that_the_operator_rendered_after_the_upgrade() {
+    on_a_thread(|| {
+        let mut cluster = blue_green("");
+        cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
+        let updated = |it: &Cluster| {
+            let set = it.stored(Kind::StatefulSet, &it.world_voters());
+            set["status"]["updatedReplicas"].as_u64().unwrap_or(0)
+        };
+        cluster.wait(Duration::from_secs(60));
+        assert_eq!(updated(&cluster), 0);
+        cluster.ends(
+            "baoctl upgrade rolling prod -n vault --restart --as-operator",
+            DONE,
+        );
+        assert_eq!((cluster.result().pods.len(), updated(&cluster)), (3, 3));
+    });
+}
