@@ -1,12 +1,14 @@
 //! Checks of the StatefulSets.
 
+use serde_json::json;
+
 use super::{Preflight, Problems, evaluate_fact, print_role};
 use crate::{
     decide::{
         operator::reconciliation, run_choice::declared, safety::gates, steps::chart_partition,
     },
     model::{
-        advice::next_step::NextStep,
+        advice::{command::Command, next_step::NextStep},
         check::{
             CheckId,
             finding::{Finding, Verdict},
@@ -24,6 +26,28 @@ use crate::{
     },
 };
 
+fn unscaled(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+    let message = format!(
+        "StatefulSet {} has {} replicas, but spec.replicas is {}",
+        workload.name, workload.replicas, preflight.run.target.replicas
+    );
+    let finding = Finding::fail(CheckId::WorkloadStatefulset, message);
+    let cluster = preflight.survey.observed.cluster.known();
+    let Some(paused) = cluster.filter(|it| it.spec.paused == Some(true) && !preflight.resuming)
+    else {
+        return finding.remedy("Wait for the scaling to finish");
+    };
+    let reference = &paused.reference;
+    let patch = Command::kubectl(&reference.namespace, "patch openbaocluster")
+        .arg(&reference.name)
+        .merge_patch(&json!({ "spec": { "replicas": workload.replicas } }));
+    finding.run(
+        "The paused operator does not scale. Scale after this run, and until then restore \
+         spec.replicas, in Git if it comes from there",
+        patch,
+    )
+}
+
 pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     const ID: CheckId = CheckId::WorkloadStatefulset;
     if workload.image.is_none() {
@@ -39,14 +63,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         return Finding::pass(ID, format!("{} is being removed", workload.name));
     }
     if workload.replicas != preflight.run.target.replicas {
-        return Finding::fail(
-            ID,
-            format!(
-                "StatefulSet {} has {} replicas, but spec.replicas is {}",
-                workload.name, workload.replicas, preflight.run.target.replicas
-            ),
-        )
-        .remedy("Wait for the scaling to finish");
+        return unscaled(preflight, workload);
     }
     // While the partition is lowered for one pod, it also exposes the upgraded pods above it. Only
     // `OrderedReady` makes Kubernetes wait for that pod before it replaces them again.

@@ -83,3 +83,33 @@ fn a_run_sets_the_image_again_after_one_late_write_of_the_operator() {
         cluster.ends(UPGRADE, DONE);
     });
 }
+
+#[test]
+fn a_commit_that_also_scales_is_upgraded_after_the_printed_patch() {
+    on_a_thread(|| {
+        let mut cluster = patch_release();
+        cluster.request_pause();
+        let image = "docker.io/openbao/openbao:2.6.2";
+        cluster.edit_spec(&json!({ "version": "2.6.2", "image": image, "replicas": 5 }));
+        cluster.ends(UPGRADE, REFUSED);
+        let steps = cluster.finding("workload.statefulset").next_steps;
+        let command = steps.into_iter().find_map(|it| it.command);
+        let patch = command.expect("a command").args.pop().expect("a patch");
+        cluster.edit_spec(&serde_json::from_str::<Value>(&patch).expect("JSON")["spec"]);
+        cluster.ends(UPGRADE, DONE);
+    });
+}
+
+#[test]
+fn a_commit_that_only_scales_ends_the_pause() {
+    on_a_thread(|| {
+        for flag in ["", "--unattended"] {
+            let mut cluster = patch_release();
+            cluster.request_pause();
+            cluster.edit_spec(&json!({ "replicas": 5 }));
+            let line = format!("baoctl upgrade rolling prod -n vault --as-operator {flag}");
+            cluster.ends(&line, DONE);
+            assert_ne!(cluster.resource()["spec"]["paused"], true, "{flag}");
+        }
+    });
+}
