@@ -28,9 +28,10 @@ use crate::{
         fact::Fact,
         observation::Observation,
         run::record::RunRecord,
+        survey::Permission,
         version_data::VersionData,
     },
-    ports::{Clock, within},
+    ports::{Clock, Kube as _, within},
     ui::document::UpgradeStatus,
 };
 
@@ -66,9 +67,9 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         return;
     };
     let kubernetes = &session.kubernetes;
-    let is_locked = is_locked(kubernetes, cluster).await;
+    let lock_flag = lock_flag(kubernetes, cluster).await;
     let mut operator = None;
-    if is_locked && writes.iter().any(|it| it.writes_managed_object()) {
+    if lock_flag.is_some() && writes.iter().any(|it| it.writes_managed_object()) {
         operator = operator_account(kubernetes).await;
     }
     let user = match cluster.pause_requested {
@@ -94,7 +95,7 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
             released_at: None,
         },
         newer_leader: assessment.newer_leader.clone(),
-        flags: access_flags(cluster, is_locked)
+        flags: access_flags(cluster, lock_flag)
             .chain(root)
             .chain(required_flags(
                 cluster,
@@ -117,19 +118,39 @@ async fn operator_account<C: Clock>(kubernetes: &KubeSession<C>) -> Option<k8s::
         .ok()
 }
 
-async fn is_locked<C: Clock + Clone + 'static>(
+/// The flag with which this user passes the operator's admission lock, if the cluster has one.
+async fn lock_flag<C: Clock + Clone + 'static>(
     kubernetes: &KubeSession<C>,
     cluster: &Cluster,
-) -> bool {
-    let has_policy = Box::pin(async { operator_account(kubernetes).await.is_some() });
-    engine::is_locked_by_admission(&kubernetes.with_deadlines(), cluster, has_policy).await
+) -> Option<&'static str> {
+    let kube = kubernetes.with_deadlines();
+    // Only the Role for `--as-operator` may read the policy, which names the account.
+    let has_policy = || Box::pin(async { operator_account(kubernetes).await.is_some() });
+    if !engine::is_locked_by_admission(&kube, cluster, has_policy()).await {
+        return None;
+    }
+    let maintenance = [Permission {
+        group: cluster.operator.group.name().to_owned(),
+        resource: "openbaoclusters".to_owned(),
+        verb: "maintenance".to_owned(),
+        name: Some(cluster.reference.name.clone()),
+        namespace: None,
+        why: "--maintenance-override".to_owned(),
+    }];
+    let (reviews, has_policy) = futures::join!(kube.review(&maintenance), has_policy());
+    let may_maintain = reviews.iter().any(|it| it.1 == Fact::Known(true));
+    Some(if may_maintain && !has_policy {
+        "--maintenance-override"
+    } else {
+        "--as-operator"
+    })
 }
 
 /// The flags without which a run cannot reach or change this cluster.
-fn access_flags(cluster: &Cluster, is_locked: bool) -> impl Iterator<Item = &'static str> {
+fn access_flags(cluster: &Cluster, lock_flag: Option<&'static str>) -> impl Iterator<Item = &'static str> {
     let uses_job = matches!(&cluster.run, Fact::Known(Some(run)) if run.uses_step_down_job);
     let flags = [
-        is_locked.then_some("--as-operator"),
+        lock_flag,
         cluster.spec.plain_http.then_some("--allow-plain-http"),
         uses_job.then_some("--step-down-via job"),
     ];
@@ -143,9 +164,8 @@ pub(crate) async fn resume_command<C: Clock + Clone + 'static>(
     run: &RunRecord,
     user: &str,
 ) -> Command {
-    let is_locked = is_locked(kubernetes, cluster).await;
-
-    let flags = access_flags(cluster, is_locked).chain(required_flags(cluster, None, user));
+    let lock_flag = lock_flag(kubernetes, cluster).await;
+    let flags = access_flags(cluster, lock_flag).chain(required_flags(cluster, None, user));
     typed::with_flags(run.resume_command(&cluster.reference), flags)
 }
 

@@ -303,6 +303,10 @@ pub(crate) async fn is_locked_by_admission(
     let Ok(Some(voters)) = blue_green::voters(kube, cluster, Freshness::Watched).await else {
         return false;
     };
+    // The annotation of an unfinished run opens only this object.
+    if voters.maintenance_ours {
+        return true;
+    }
     let tried = kube.hold(&voters, Hold::OnDelete, WriteMode::DryRun).await;
     match tried {
         Err(PortError::Denied { .. }) => true,

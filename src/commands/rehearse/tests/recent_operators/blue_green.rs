@@ -244,3 +244,16 @@ fn a_restart_gives_the_pods_the_template_that_the_operator_rendered_after_the_up
         assert_eq!((cluster.result().pods.len(), updated(&cluster)), (3, 3));
     });
 }
+
+#[test]
+fn status_prints_the_flag_that_the_users_role_allows() {
+    on_a_thread(|| {
+        let mut cluster = blue_green("");
+        cluster.bind_printed_role(|_| true);
+        let line = format!("{UPGRADE} --maintenance-override --until cutover");
+        cluster.ends(&line, STOPPED);
+        let steps = cluster.status().next_steps;
+        let command = steps.into_iter().find_map(|it| it.command);
+        cluster.ends(&command.expect("a command").to_string(), DONE);
+    });
+}
