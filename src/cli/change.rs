@@ -96,6 +96,9 @@ pub struct RunArgs {
     #[arg(long, requires = "snapshot")]
     pub force: bool,
     /// End a pause that another user requested with `baoctl pause`
+    ///
+    /// If spec.paused was set in another way, this lets baoctl unpause the operator briefly, so that
+    /// it renders the pod template.
     #[arg(long)]
     pub end_pause: bool,
     /// How to ask the leader to step down

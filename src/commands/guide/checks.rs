@@ -32,6 +32,7 @@ use crate::{
 enum Question {
     Token,
     Impersonation,
+    Unpause,
     Downtime,
     ManualUnseal,
     Snapshot,
@@ -42,6 +43,9 @@ impl Question {
         match finding.missing_flags.first() {
             _ if finding.verdict != Verdict::Fail => None,
             Some(MissingFlag::AsOperator) => Some(Self::Impersonation),
+            Some(MissingFlag::EndPause) if finding.id == CheckId::OperatorTemplate => {
+                Some(Self::Unpause)
+            }
             Some(MissingFlag::AllowDowntime) => Some(Self::Downtime),
             Some(MissingFlag::WaitForUnseal) => Some(Self::ManualUnseal),
             Some(MissingFlag::Snapshot(_)) => Some(Self::Snapshot),
@@ -191,6 +195,11 @@ impl<E: Environment> Guide<'_, E> {
             Question::Token => return self.ask_for_token(Some(&finding.message)).await,
             Question::Snapshot => return self.ask_for_snapshot(&found).await,
             Question::Downtime => (found.as_str(), "Accept the downtime?"),
+            Question::Unpause => (
+                "The operator must render the new pod template, but spec.paused is set. While it \
+                 runs, it undoes manual changes to its objects.",
+                "Unpause the operator for a few seconds?",
+            ),
             Question::ManualUnseal => (found.as_str(), "Will you unseal each new pod?"),
             Question::Impersonation => (
                 "The operator's admission policy denies your writes, so baoctl would send those \

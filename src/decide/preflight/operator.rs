@@ -15,6 +15,7 @@ use crate::{
         check::{
             CheckId,
             finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
         },
         cluster::{Cluster, ImageFailurePolicy},
         platform::{OperatorProfile, Support},
@@ -98,15 +99,17 @@ pub(super) fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding 
     if rendering::is_refused(preflight.run, cluster) {
         return refused_template::finding(preflight, cluster, reason);
     }
-    if paused_before(cluster) == Some(true) {
+    if paused_before(cluster) == Some(true) && !preflight.intent.end_pause {
         let message = format!(
             "the operator must render the pod template because it {reason}, but spec.paused was \
              set outside baoctl"
         );
-        return Finding::fail(CHECK, message).remedy(format!(
-            "End that pause first. Alternatively, pass --ignore-check {CHECK} to set only the \
-             image; the operator can then restart every pod again when it is unpaused"
-        ));
+        return Finding::fail(CHECK, message)
+            .remedy(
+                "Pass --end-pause to let baoctl unpause the operator for those seconds, in which \
+                 it undoes manual changes to its objects. The cluster is then paused again",
+            )
+            .needs(MissingFlag::EndPause);
     }
     let message = format!("the operator renders the pod template because it {reason}");
     Finding::pass(CHECK, message)

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{Cluster, DONE, REFUSED, cluster, on_a_thread};
+use super::{Cluster, DONE, REFUSED, TO_2_7, cluster, crossing, on_a_thread};
 use crate::sim::kubernetes::{Key, Kind};
 
 const UPGRADE: &str = "baoctl upgrade rolling prod -n vault --to 2.6.2 --as-operator";
@@ -111,5 +111,19 @@ fn a_commit_that_only_scales_ends_the_pause() {
             cluster.ends(&line, DONE);
             assert_ne!(cluster.resource()["spec"]["paused"], true, "{flag}");
         }
+    });
+}
+
+#[test]
+fn a_pause_for_maintenance_is_lifted_only_with_consent_and_then_returns() {
+    on_a_thread(|| {
+        let mut cluster = crossing("0.7", "");
+        cluster.edit_spec(&json!({ "paused": true }));
+        cluster.ends(TO_2_7, REFUSED);
+        let flag = &cluster.finding("operator.template").missing_flags[0];
+        cluster.ends(&format!("{TO_2_7} {flag}"), DONE);
+        assert_eq!(cluster.resource()["spec"]["paused"], true);
+        cluster.edit_spec(&json!({ "paused": false }));
+        assert!(!cluster.has_pending_rollout());
     });
 }
