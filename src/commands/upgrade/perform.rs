@@ -71,7 +71,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 let has_pending_spec = self.has_pending_spec(first);
                 show.result.message = Some(self.end_pause(&pause, &first.observed).await?);
                 // The operator now restarts the pods for that change, so their state says nothing.
-                if !has_pending_spec {
+                if has_pending_spec {
+                    let waivers = self.request.change.waivers.waivers();
+                    self.require_acceptance("the pause has ended", &waivers, show)
+                        .await?;
+                } else {
                     self.verify_after(Done::PauseEnded, show).await?;
                 }
             }
@@ -112,7 +116,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             }
             _ if is_cure => return Ok(Next::Choose),
             RunEnd::Finished(run) => {
-                self.require_acceptance(&run, show).await?;
+                let done = format!("every server runs {}", run.target.version);
+                self.require_acceptance(&done, &run.waivers, show).await?;
                 self.verify_after(Done::Applied(run), show).await?
             }
             RunEnd::Halfway => Next::Choose,

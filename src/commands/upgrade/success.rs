@@ -72,17 +72,17 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         })
     }
 
-    /// Fails unless the operator accepts what a run has left.
+    /// Fails unless the operator accepts what the command has left. `done` says what that is.
     pub(super) async fn require_acceptance(
         &self,
-        run: &RunRecord,
+        done: &str,
+        waivers: &[Waiver],
         show: &mut Show,
     ) -> Result<(), Exit> {
         let waiver = Waiver::IgnoreCheck(CheckId::OperatorReconciled);
         let known = (self.session.cluster.status.workload_error.as_ref())
-            .filter(|_| run.waivers.contains(&waiver));
-        let done = format!("every server runs {}", run.target.version);
-        let accepted = Box::pin(await_operator(self.session, &self.stop, &done, known)).await;
+            .filter(|_| waivers.contains(&waiver));
+        let accepted = Box::pin(await_operator(self.session, &self.stop, done, known)).await;
         show.result.warnings.extend(accepted?);
         Ok(())
     }

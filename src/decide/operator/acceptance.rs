@@ -44,8 +44,10 @@ pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -
     let error = stopping_error(observed);
     if error.is_none() {
         let mut sets = observed.workloads();
-        // Before it applies these changes, the operator works on Raft or on the read replicas' pods.
+        // Before it applies these changes, the operator works on Raft or on the read replicas' pods, or
+        // finishes an earlier rollout.
         let is_changing = voters.replicas != cluster.spec.replicas
+            || voters.partition().is_some() && voters.outdated().next().is_some()
             || cluster.operator_upgrade().is_some()
             || !has_voters && sets.any(|it| has_applied(it, generation) == Some(true));
         if has_voters || is_changing {

@@ -226,3 +226,20 @@ fn the_logins_account_is_created_outside_the_lock_and_kept() {
         assert!(cluster.status().next_steps.is_empty());
     });
 }
+
+#[test]
+fn a_commit_without_an_upgrade_fails_if_it_stops_the_operator() {
+    on_a_thread(|| {
+        let mut cluster = patch_release();
+        cluster.request_pause();
+        cluster.edit_spec(&json!({ "storage": { "size": "1Mi" } }));
+        cluster.world.lock().operator.kill();
+        let error = json!({ "reason": "StorageShrinkNotSupported", "message": "it shrinks" });
+        let available = json!({ "type": "Available", "status": "True" });
+        cluster
+            .edit_status(&json!({ "workload": { "lastError": error }, "conditions": [available] }));
+        cluster.ends("baoctl upgrade rolling prod -n vault --as-operator", HALTED);
+        let message = cluster.result().error.expect("an error").message;
+        assert!(message.contains("StorageShrinkNotSupported"), "{message}");
+    });
+}
