@@ -235,7 +235,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 }
 
 /// After a blue/green upgrade, the operator renders the template again, and leaves the pods until the next
-/// one. A restart would be refused, although the cluster is healthy.
+/// one. A restart is not the next change of such a cluster, and its checks can refuse a healthy one.
 fn keeps_older_pods(observed: &Observation) -> bool {
     let is_blue_green = observed
         .cluster

@@ -251,7 +251,8 @@ pub(super) fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) ->
 /// paused operator does not continue, and neither does one that defers a template (P45).
 fn replaces_stopped_rollout(preflight: &Preflight<'_>, workload: &Workload) -> bool {
     let is_paused = reconciliation::unpaused(&preflight.survey.observed).is_none();
-    (is_paused || workload.strategy == UpdateStrategy::OnDelete && !workload.operator_hold)
+    let is_on_delete = workload.strategy == UpdateStrategy::OnDelete && !workload.operator_hold;
+    (is_paused || is_on_delete || workload.has_deferred_template())
         && !workload.is_rolling()
         && !preflight.run.target.is_image(workload.image.as_deref())
         && workload.outdated().all(|pod| pod.image == workload.image)

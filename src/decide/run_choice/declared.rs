@@ -125,16 +125,19 @@ fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
     cluster.status.blue_revision() != Some(&revision) && images.any(is_other)
 }
 
-/// Whether a restart is the only way to apply the voters' template. With the strategy `BlueGreen`, the
-/// operator replaces no pod, and each upgrade leaves the pods on an older template (P34). That excludes a new
-/// image, which needs an upgrade, and a blue whose Service selects the revision of its present pods.
+/// Whether only a restart applies a StatefulSet's template. Each blue/green upgrade leaves the pods on an older
+/// one (P34), and the operator does not replace them, even after a switch to `RollingUpdate` (P43). That excludes
+/// a new image, which needs an upgrade, and a blue whose Service selects the revision of its present pods.
 pub(crate) fn awaits_restart(observed: &Observation, set: &Workload) -> bool {
     observed.cluster.known().is_some_and(|cluster| {
         let blue = cluster.status.blue_revision();
-        cluster.spec.blue_green
-            && set.strategy == UpdateStrategy::OnDelete
-            && blue.is_some_and(|it| it.controller_revision().is_none())
-            && !has_new_image(cluster, observed)
+        let is_left = if cluster.spec.blue_green {
+            set.strategy == UpdateStrategy::OnDelete
+                && blue.is_some_and(|it| it.controller_revision().is_none())
+        } else {
+            set.has_deferred_template() && !has_pod_of_other_image(set)
+        };
+        is_left && !has_new_image(cluster, observed)
     })
 }
 

@@ -69,6 +69,7 @@ fn rolls_out(set: &Workload, is_unpaused: bool) -> bool {
     let is_starting = ready.count() < set.replicas as usize;
     let has_outdated = set.outdated().next().is_some();
     set.partition().is_some()
+        && !set.has_deferred_template()
         && (has_outdated || set.current_revision != set.update_revision)
         && (is_starting || set.is_rolling() || is_unpaused && has_outdated)
         && set.pods.iter().all(|it| pod_failure::class(it).is_none())

@@ -16,7 +16,7 @@ use crate::{
         client::wire::MANAGER,
         names::{
             CONTAINER, MAINTENANCE, MAINTENANCE_OURS, NO_UID, OPERATOR_HOLDS, RENDERED_GENERATION,
-            RENDERED_IMAGE, SAVED_STRATEGY, is_name,
+            RENDERED_IMAGE, SAVED_STRATEGY, TEMPLATE_HASH, is_name,
         },
     },
     model::{
@@ -204,6 +204,7 @@ fn rendered(set: &StatefulSet) -> Option<Rendered> {
         generation: generation
             .and_then(|it| it.parse().ok())
             .unwrap_or_default(),
+        is_deferred: (annotations.get(TEMPLATE_HASH)).is_some_and(|it| it.starts_with("deferred:")),
     })
 }
 

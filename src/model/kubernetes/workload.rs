@@ -78,6 +78,10 @@ pub struct Workload {
 }
 
 impl Workload {
+    pub(crate) fn has_deferred_template(&self) -> bool {
+        self.rendered.as_ref().is_some_and(|it| it.is_deferred)
+    }
+
     /// Whether a replacement would change each of these pods.
     pub(crate) fn has_new_template_for(&self, pods: &[PodName]) -> bool {
         pods.iter()
@@ -119,6 +123,9 @@ pub struct Rendered {
     pub generation: i64,
     /// The server image, with a digest if the operator verified it.
     pub image: String,
+    /// Whether the operator replaces no pod for this template, as after a switch from `BlueGreen`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_deferred: bool,
 }
 
 /// `spec.updateStrategy`.

@@ -127,3 +127,25 @@ fn a_pause_for_maintenance_is_lifted_only_with_consent_and_then_returns() {
         assert!(!cluster.has_pending_rollout());
     });
 }
+
+#[test]
+fn a_template_that_the_operator_defers_stops_neither_an_upgrade_nor_a_restart() {
+    on_a_thread(|| {
+        let restart = "baoctl upgrade rolling prod -n vault --restart --as-operator";
+        for line in [UPGRADE, restart] {
+            let mut cluster = patch_release();
+            cluster.world.lock().operator.kill();
+            let deferred = json!({
+                "metadata": { "annotations": { "openbao.org/voter-rollout-template": "deferred:1" } },
+                "spec": {
+                    "updateStrategy": { "rollingUpdate": { "partition": 3 } },
+                    "template": { "metadata": { "annotations": { "changed": "true" } } },
+                },
+            });
+            cluster.patch((Kind::StatefulSet, "prod"), deferred, "openbao-operator");
+            cluster.wait(Duration::from_secs(1));
+            cluster.ends(line, DONE);
+            assert_eq!(cluster.result().pods.len(), 3, "{line}");
+        }
+    });
+}
