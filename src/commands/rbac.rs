@@ -269,6 +269,9 @@ pub(super) fn for_cluster(
     };
     let groups = (conventions.api_groups)(cluster);
     let mut grants = account.grants(purpose, kind, &cluster.reference, &groups, subjects);
+    if cluster.status.blue_revision().is_some() {
+        grants.allow_config_map(&cluster.config_map());
+    }
     if cluster.operator.names_pods_in_role() && account.writes_server_role(purpose) {
         grants.allow_server_role(&cluster.server_account(), &groups);
     }

@@ -323,6 +323,16 @@ impl Grants {
         }
     }
 
+    /// Adds the ConfigMap of a blue/green revision, if the Role reads the configuration by name.
+    pub(crate) fn allow_config_map(&mut self, name: &str) {
+        let reads_by_name = |it: &&mut Rule| {
+            it.resource == "configmaps" && it.verbs == ["get"] && !it.objects.is_empty()
+        };
+        if let Some(rule) = self.roles[0].rules.iter_mut().find(reads_by_name) {
+            rule.objects.push(name.to_owned());
+        }
+    }
+
     /// Adds the reads of the objects that hold further parts of the configuration.
     pub(crate) fn allow_sources(&mut self, sources: ConfigSources) {
         for (resource, objects) in [

@@ -81,3 +81,15 @@ fn the_upgrade_service_account_gets_the_owner_annotation_on_operators_0_4_and_0_
         }
     });
 }
+
+#[test]
+fn the_role_for_a_restart_covers_the_configuration_of_a_blue_green_cluster() {
+    on_a_thread(|| {
+        let mut cluster = cluster("operator: '0.7', strategy: blueGreen");
+        let found = cluster.discovered();
+        for role in for_cluster(&found, Purpose::Rolling, &Account::default(), &[]).roles {
+            cluster.world.lock().kubernetes.bind_role(USER, role);
+        }
+        cluster.ends("baoctl upgrade rolling prod -n vault --restart", DONE);
+    });
+}
