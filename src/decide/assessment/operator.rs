@@ -2,11 +2,11 @@
 
 use crate::{
     decide::{
-        facts::image_version,
+        facts::{image_version, versions::is},
         operator::reconciliation::{is_about_image, stopping_error, unpaused},
     },
     model::{
-        advice::next_step::NextStep,
+        advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
         cluster::{Cluster, ControllerError},
         fact::Fact,
@@ -32,10 +32,17 @@ fn version_differs(cluster: &Cluster, observed: &Observation) -> Option<Problem>
     let is_upgrading = cluster.operator_upgrade().is_some() || cluster.is_locked_for_upgrade();
     (!is_upgrading && running.release() != recorded.release()).then(|| {
         let message = format!("the voters run {running}, but status.currentVersion is {recorded}");
-        Problem::new(ProblemId::VersionDiffers, message).steps([NextStep::note(format!(
-            "Make sure that spec.version and spec.image both name {running}, and then let the \
-             operator run"
-        ))])
+        let is_declared = is(&cluster.spec.version, running);
+        let step = if is_declared && recorded < *running && !cluster.spec.blue_green {
+            let upgrade = Command::baoctl("upgrade rolling", &cluster.reference);
+            NextStep::run("To correct the status without a restart", upgrade)
+        } else {
+            NextStep::note(format!(
+                "Make sure that spec.version and spec.image both name {running}, and then let the \
+                 operator run"
+            ))
+        };
+        Problem::new(ProblemId::VersionDiffers, message).steps([step])
     })
 }
 

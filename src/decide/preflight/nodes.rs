@@ -294,6 +294,12 @@ pub(super) fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
         {
             Finding::pass(ID, list)
         }
+        // The run replaces no pod. It corrects the status, which a paused operator does not.
+        1 if is(&list, &preflight.run.target.version)
+            && !preflight.run.kind().changes_membership() =>
+        {
+            Finding::pass(ID, list)
+        }
         1 => Finding::fail(
             ID,
             format!(

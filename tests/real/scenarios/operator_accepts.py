@@ -92,28 +92,20 @@ def vendor_tag(ctx: Context) -> Entry:
         last = user.run("resume", "--no-verify", *_AS_OPERATOR)
         user.run("status", "--check")
 
-    cluster.change({"paused": True})
-    _set_current_version(cluster, FROM)
-    check("version-differs" in (found := _problems(user)), f"status reports {found}")
-    # Otherwise, the operator would run an upgrade of its own.
-    _set_current_version(cluster, TO)
-    cluster.change({"paused": None})
+    user.run("pause", "--wait")
+    outdated = {"status": {"currentVersion": FROM}}
+    cluster.patch("openbaoclusters", NAME, outdated, "openbao-status-controller", sub="status")
+    servers = server_states(cluster)
+    (problem,) = user.run("status", "--check", expect=_HALTED).result["assessment"]["problems"]
+    check(problem["id"] == "version-differs", f"status reports {problem}")
+    Baoctl(ctx, *_printed(problem["nextSteps"]), "--yes", kubeconfig=user.kubeconfig).finish()
+    check(server_states(cluster) == servers, "the correction of the status has restarted a server")
     cluster.expect(TO)
     return entry(FROM, TO, [first, last], beside)
 
 
 def _is_degraded(cluster: OperatedCluster) -> bool:
     return any((it["type"], it["status"]) == ("Degraded", "True") for it in cluster.status()["conditions"])
-
-
-def _set_current_version(cluster: OperatedCluster, version: str) -> None:
-    def is_kept() -> bool:
-        body = {"status": {"currentVersion": version}}
-        cluster.patch("openbaoclusters", NAME, body, "openbao-status-controller", sub="status")
-        return any(it["reason"] == "Paused" for it in cluster.status()["conditions"])
-
-    until(is_kept, 30, "the operator acknowledges the pause", every=0.5)
-    is_kept()
 
 
 def after_restart(ctx: Context) -> Entry:

@@ -243,3 +243,18 @@ fn a_commit_without_an_upgrade_fails_if_it_stops_the_operator() {
         assert!(message.contains("StorageShrinkNotSupported"), "{message}");
     });
 }
+
+#[test]
+fn the_printed_upgrade_corrects_the_version_of_a_paused_cluster_without_a_restart() {
+    on_a_thread(|| {
+        let mut cluster = cluster("0.7", ("2.6.2", "2.6.2"), "");
+        cluster.request_pause();
+        cluster.edit_status(&json!({ "currentVersion": "2.6.1" }));
+        let pods = cluster.pods();
+        let problem = cluster.status_report(&mut None).assessment.problems.remove(0);
+        let command = problem.next_steps.into_iter().find_map(|it| it.command);
+        cluster.ends(&command.expect("a command").to_string(), DONE);
+        assert_eq!(cluster.resource()["status"]["currentVersion"], "2.6.2");
+        assert_eq!((cluster.check().1, cluster.pods()), (Vec::new(), pods));
+    });
+}
