@@ -15,11 +15,11 @@ from stack.scenarios_run import Context
 from .base import Baoctl, Scenario, Stage, check, consent, entry, image_of
 from .events import done
 from .locked import marks
-from .operator_case import FROM, TO, Entry, User, check_version, under_load
+from .operator_case import FROM, TO, Entry, User, check_version, operated_cluster, under_load
 
 _TO_2_7 = "2.7.2"
 _OVERRIDE, _AS_OPERATOR = "--maintenance-override", "--as-operator"
-_REFUSED, _PAUSED = 3, 7
+_REFUSED, _HALTED, _PAUSED = 3, 5, 7
 _SPEC = {"observability": {"metrics": {"enabled": True}}, "readReplicas": {"replicas": 1}}
 
 
@@ -121,6 +121,40 @@ def metrics_rollback(ctx: Context) -> Entry:
     return entry(FROM, FROM, [resumed, rollback], beside)
 
 
+def next_changes(ctx: Context) -> Entry:
+    """After the upgrade come a restart, a switch to rolling upgrades, and a commit that stops the operator."""
+    cluster = operated_cluster(ctx, FROM, (TO, _TO_2_7), blue_green=True, replicas=1)
+    user = User(ctx, cluster, "--for", "bluegreen", _OVERRIDE)
+    user.run("upgrade bluegreen", "--to", TO, "--until", "cutover", _OVERRIDE, "--yes", expect=_PAUSED)
+    promote = next(it["command"]["args"] for it in user.run("status").result["nextSteps"] if it.get("command"))
+    runs = [Baoctl(ctx, *promote, "--yes", kubeconfig=user.kubeconfig).finish()]
+    applied = _voters(cluster)["metadata"]["annotations"][names.GENERATION]
+    check(applied == str(cluster.resource()["metadata"]["generation"]), f"the operator has applied only {applied}")
+    check_version(cluster, TO)
+
+    user, flags = User(ctx, cluster, _AS_OPERATOR), (_AS_OPERATOR, "--allow-downtime", "--yes")
+    runs.append(user.run("upgrade rolling", "--restart", *flags))
+    check(_voters(cluster)["status"].get("updatedReplicas") == 1, "the pod lacks the operator's template")
+
+    cluster.change({"resources": {"requests": {"memory": "130Mi"}}})
+    until(lambda: not _voters(cluster)["status"].get("updatedReplicas"), 60, "the operator changes the template")
+    cluster.change({"upgrade": {"strategy": "RollingUpdate"}})
+    until(lambda: cluster.status()["acceptedUpgradeStrategy"] == "RollingUpdate", 60, "the operator switches")
+    runs.append(user.run("upgrade rolling", "--to", _TO_2_7, *consent(_TO_2_7), *flags))
+    check(set(cluster.versions().values()) == {_TO_2_7}, f"the server runs {cluster.versions()}")
+
+    for period, expected in (("30d", _HALTED), ("720h", 0)):
+        user.run("pause", "--wait")
+        cluster.change({"tls": {"rotationPeriod": period}})
+        user.run("upgrade rolling", "--unattended", *flags, expect=expected)
+    return entry(FROM, _TO_2_7, runs, replicas=1)
+
+
+def _voters(cluster: OperatedCluster) -> Manifest:
+    name = f"{cluster.name}-{cluster.status()['blueGreen']['blueRevision']}"
+    return dict(cluster.object("statefulsets", name))
+
+
 def _probe(cluster_name: str) -> Manifest:
     """A container that succeeds only if it reaches a server."""
     address = f"https://{cluster_name}-public:{names.API_PORT}"
@@ -173,6 +207,7 @@ SCENARIOS = [
     for name, summary, body, nodes in (
         ("bluegreen-metrics", "blue/green to 2.7 with metrics, other Services and a read replica", metrics, 0),
         ("bluegreen-metrics-back", "the same cluster through a kill and a rollback", metrics_rollback, 0),
+        ("bluegreen-next", "a restart and a rolling upgrade after blue/green", next_changes, 0),
         (
             "bluegreen-jobs",
             "the hook and the step-down Job pass the NetworkPolicy",
