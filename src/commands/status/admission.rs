@@ -31,7 +31,7 @@ use crate::{
         survey::Permission,
         version_data::VersionData,
     },
-    ports::{Clock, Kube as _, within},
+    ports::{Clock, Checkpoints as _, within},
     ui::document::UpgradeStatus,
 };
 
