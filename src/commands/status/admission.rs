@@ -31,7 +31,7 @@ use crate::{
         survey::Permission,
         version_data::VersionData,
     },
-    ports::{Clock, Checkpoints as _, within},
+    ports::{Checkpoints as _, Clock, within},
     ui::document::UpgradeStatus,
 };
 
@@ -147,7 +147,10 @@ async fn lock_flag<C: Clock + Clone + 'static>(
 }
 
 /// The flags without which a run cannot reach or change this cluster.
-fn access_flags(cluster: &Cluster, lock_flag: Option<&'static str>) -> impl Iterator<Item = &'static str> {
+fn access_flags(
+    cluster: &Cluster,
+    lock_flag: Option<&'static str>,
+) -> impl Iterator<Item = &'static str> {
     let uses_job = matches!(&cluster.run, Fact::Known(Some(run)) if run.uses_step_down_job);
     let flags = [
         lock_flag,

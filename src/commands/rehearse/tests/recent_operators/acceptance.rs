@@ -251,7 +251,11 @@ fn the_printed_upgrade_corrects_the_version_of_a_paused_cluster_without_a_restar
         cluster.request_pause();
         cluster.edit_status(&json!({ "currentVersion": "2.6.1" }));
         let pods = cluster.pods();
-        let problem = cluster.status_report(&mut None).assessment.problems.remove(0);
+        let problem = cluster
+            .status_report(&mut None)
+            .assessment
+            .problems
+            .remove(0);
         let command = problem.next_steps.into_iter().find_map(|it| it.command);
         cluster.ends(&command.expect("a command").to_string(), DONE);
         assert_eq!(cluster.resource()["status"]["currentVersion"], "2.6.2");
