@@ -239,7 +239,7 @@ fn a_commit_without_an_upgrade_fails_if_it_stops_the_operator() {
         cluster
             .edit_status(&json!({ "workload": { "lastError": error }, "conditions": [available] }));
         cluster.ends("baoctl upgrade rolling prod -n vault --as-operator", HALTED);
-        let message = cluster.result().error.expect("an error").message;
+        let message = cluster.refusal.expect("an error").message;
         assert!(message.contains("StorageShrinkNotSupported"), "{message}");
     });
 }
