@@ -13,7 +13,7 @@ use crate::{
         },
     },
     model::{
-        cluster::OperationLock, fact::Fact, kubernetes::workload::Workload,
+        cluster::{ControllerError, OperationLock}, fact::Fact, kubernetes::workload::Workload,
         observation::Observation,
     },
 };
@@ -59,8 +59,10 @@ pub(crate) fn under_way(observed: &Observation) -> Option<OperatorWork> {
         return Some(work("finish a backup", 0));
     }
     let is_behind = has_applied(observed.voters.known()?, cluster.generation) == Some(false);
-    (is_behind && stage.is_none() && cluster.status.workload_error.is_none())
-        .then(|| work("apply the spec", 0))
+    // The operator retries after an error without a reason, such as a conflict between its own writes.
+    let error = cluster.status.workload_error.as_ref();
+    let may_succeed = error.is_none_or(|it| it.reason == ControllerError::UNNAMED);
+    (is_behind && stage.is_none() && may_succeed).then(|| work("apply the spec", 0))
 }
 
 /// Kubernetes finishes the pods above the partition, and only an unpaused operator lowers that.

@@ -149,3 +149,23 @@ fn a_template_that_the_operator_defers_stops_neither_an_upgrade_nor_a_restart() 
         }
     });
 }
+
+#[test]
+fn an_upgrade_waits_for_the_operator_to_retry_after_a_conflict() {
+    on_a_thread(|| {
+        let mut cluster = patch_release();
+        let kind = cluster.scenario.cluster.cluster_kind();
+        cluster.world.lock().operator.set_running(false);
+        cluster.edit_spec(&json!({ "paused": false }));
+        let error = json!({ "reason": "Error", "message": "the StatefulSet has changed" });
+        let status = json!({ "status": { "workload": { "lastError": error } } });
+        cluster.patch((kind, "prod"), status, "openbao-workload-controller");
+        let retries_at = cluster.world.lock().now() + Duration::from_secs(3);
+        cluster.meanwhile = Some(Box::new(move |world| {
+            let is_due = world.now() >= retries_at;
+            world.operator.set_running(is_due);
+            is_due
+        }));
+        cluster.ends(UPGRADE, DONE);
+    });
+}
