@@ -133,11 +133,10 @@ pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
         // The `validate-openbaocluster` policy guards the OpenBaoCluster, which baoctl always
         // writes with the user's own identity. `--as-operator` cannot help there, so suggest a Role
         // instead.
-        let is_validation = |policy: &String| policy.contains("validate-openbaocluster");
-        if policies.iter().any(is_validation) {
+        if policies.iter().any(|it| is_validation(it)) && !denies_downgrade(preflight) {
             finding = finding.steps([print_role(preflight)]);
         }
-        if !policies.iter().all(is_validation) {
+        if !policies.iter().all(|it| is_validation(it)) {
             finding = finding.remedy(ways_through(preflight));
             if !preflight.intent.as_operator && !preflight.intent.maintenance {
                 finding = finding.needs(MissingFlag::AsOperator);
@@ -158,6 +157,20 @@ pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
             preflight.survey.dry_runs.len()
         ),
     )
+}
+
+fn is_validation(policy: &str) -> bool {
+    policy.contains("validate-openbaocluster")
+}
+
+/// Whether the operator's admission policy denies the run's older version, which no permission or flag
+/// changes (`docs/facts/operator.md` P48).
+pub(super) fn denies_downgrade(preflight: &Preflight<'_>) -> bool {
+    let mut answers = preflight.survey.dry_runs.iter().map(|(_, answer)| answer);
+    preflight.run.target.version < preflight.run.from
+        && answers.any(
+            |it| matches!(it, DryRun::Denied { policy: Some(policy), .. } if is_validation(policy)),
+        )
 }
 
 /// Describes the flags that get a write past the operator's admission policy, with the minimum

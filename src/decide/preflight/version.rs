@@ -1,7 +1,7 @@
 //! Checks of the current and target versions.
 
 use super::{
-    Preflight, UpgradeLine, config::evaluate_pending, is_before_point_of_no_return, seal,
+    Preflight, UpgradeLine, access::denies_downgrade, config::evaluate_pending, is_before_point_of_no_return, seal,
     with_image,
 };
 use crate::{
@@ -146,7 +146,11 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
         || run.kind().target_source() != TargetSource::Template
     {
         let mut finding = Finding::fail(ID, format!("{to} is older than {from}"));
-        if from.line() == to.line() && !preflight.intent.versions.is_irreversible(to, from) {
+        if denies_downgrade(preflight) {
+            finding = finding.remedy(format!(
+                "The operator allows no downgrade. Prefer a later release to {to}"
+            ));
+        } else if from.line() == to.line() && !preflight.intent.versions.is_irreversible(to, from) {
             if preflight.waives(&finding.waiver()) {
                 return finding;
             }

@@ -121,8 +121,8 @@ def of_operator(ctx: Context) -> Entry:
 
 
 def downgrade(ctx: Context) -> Entry:
-    """The printed commands end a pause by kubectl, and return to an earlier patch release."""
-    cluster = operated_cluster(ctx, TO, FROM)
+    """The printed command ends a pause by kubectl. The operator denies a downgrade, so only a snapshot goes back."""
+    cluster = operated_cluster(ctx, TO, FROM, replicas=1)
     where = (cluster.name, "-n", cluster.namespace)
     cluster.patch("openbaoclusters", cluster.name, {"spec": {"paused": True}}, "kubectl-patch")
     status = Baoctl(ctx, "status", *where, output="human").finish().stdout
@@ -130,11 +130,13 @@ def downgrade(ctx: Context) -> Entry:
     ctx.stack.kubectl(*shlex.split(unpause)[1:])
     check(not cluster.resource()["spec"]["paused"], "the operator is still paused")
 
-    refused = Baoctl(ctx, "upgrade", "rolling", *where, "--to", FROM, "--as-operator", "--yes").finish(REFUSED)
+    flags = ("--to", FROM, "--as-operator", "--allow-downtime", "--yes")
+    refused = Baoctl(ctx, "upgrade", "rolling", *where, *flags).finish(REFUSED)
+    failed = {it["id"] for it in refused.result["findings"] if it["verdict"] == "fail"}
+    check(failed == {"kube.admission", "version.no-downgrade"}, f"the failed checks are {failed}")
     first = next(it["command"] for it in advice(refused.result) if "command" in it)
-    run = Baoctl(ctx, *first["args"], "--yes").finish()
-    check(set(cluster.versions().values()) == {FROM}, f"the servers run {cluster.versions()}")
-    return entry(TO, FROM, [run])
+    check(first["args"][:2] == ["snapshot", "save"], f"the first printed command is {first}")
+    return entry(TO, TO, [Baoctl(ctx, *first["args"], output="json").finish()], replicas=1)
 
 
 def old_standby(ctx: Context) -> Entry:
@@ -172,7 +174,7 @@ SCENARIOS = [
     Scenario(
         "history-operator", Stage.OPERATOR, "the same, with true checkpoints", of_operator, operator=Operator.RELEASE
     ),
-    Scenario("operator-downgrade", Stage.OPERATOR, "the printed patch downgrade", downgrade, operator=Operator.RELEASE),
+    Scenario("operator-downgrade", Stage.OPERATOR, "a denied patch downgrade", downgrade, operator=Operator.RELEASE),
     Scenario(
         "operator-old-standby", Stage.OPERATOR, "the first command ends it", old_standby, operator=Operator.RELEASE
     ),

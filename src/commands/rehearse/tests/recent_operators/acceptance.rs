@@ -262,3 +262,15 @@ fn the_printed_upgrade_corrects_the_version_of_a_paused_cluster_without_a_restar
         assert_eq!((cluster.check().1, cluster.pods()), (Vec::new(), pods));
     });
 }
+
+#[test]
+fn a_downgrade_that_the_operator_denies_gets_no_command_that_would_be_denied_too() {
+    on_a_thread(|| {
+        let mut cluster = cluster("0.7", ("2.6.2", "2.6.2"), "");
+        cluster.ends(&UPGRADE.replace("2.6.2", "2.6.1"), REFUSED);
+        assert_eq!(cluster.finding("kube.admission").next_steps, []);
+        let steps = cluster.finding("version.no-downgrade").next_steps;
+        let mut commands = steps.into_iter().filter_map(|it| it.command);
+        assert_eq!(commands.next().expect("a command").args[0], "snapshot");
+    });
+}
