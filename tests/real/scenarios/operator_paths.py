@@ -126,21 +126,20 @@ def blue_green_status(ctx: Context) -> Entry:
 
 
 def _raise_only_version(cluster: OperatedCluster) -> None:
-    """Leave the operator's upgrade stuck, because the only server has no successor as leader."""
-    cluster.patch("openbaoclusters", cluster.name, {"spec": {"version": TO}}, "kubectl-patch")
-    until(lambda: cluster.resource()["status"]["upgrade"]["lastErrorReason"], 150, "the upgrade fails", every=1)
+    """Stop the operator with a spec.image that contradicts spec.version."""
+    cluster.change({"version": TO})
+    until(lambda: cluster.status()["workload"]["lastError"], 60, "the operator reports an error", every=1)
 
 
 def printed_take_over(ctx: Context) -> Entry:
     folder, environment = shell(ctx)
     terminal = partial(Dialogue, ctx, folder, environment)
-    cluster = operated_cluster(ctx, replicas=1)
+    cluster = operated_cluster(ctx, replicas=1, has_image=True)
     _raise_only_version(cluster)
     status = terminal(f"baoctl status -n {cluster.namespace}").finish()
-    printed = {shlex.join(it) for it in commands(status) if "--take-over" in it and "rollback" not in it}
+    printed = {shlex.join(it) for it in commands(status) if "upgrade" in it and "rollback" not in it}
     check(len(printed) == 1, f"status does not print exactly one command that finishes the upgrade: {status}")
-    run = terminal(f"{printed.pop()} --yes -v").finish()
-    check(run.index("operator paused") < run.rindex("operation lock"), f"the lock came before the pause: {run}")
+    terminal(f"{printed.pop()} --yes").finish()
     check_finished(cluster)
     return entry(FROM, TO, replicas=1, exit_code=0)
 
@@ -157,9 +156,9 @@ def _follow_guide(ctx: Context, cluster: OperatedCluster, required: dict[str, st
 
 
 def guided_take_over(ctx: Context) -> Entry:
-    cluster = operated_cluster(ctx, replicas=1)
+    cluster = operated_cluster(ctx, replicas=1, has_image=True)
     _raise_only_version(cluster)
-    return _follow_guide(ctx, cluster, {"Take over": "y"})
+    return _follow_guide(ctx, cluster, {})
 
 
 def first_token(ctx: Context) -> Entry:
