@@ -1,8 +1,8 @@
 //! Checks of the current and target versions.
 
 use super::{
-    Preflight, UpgradeLine, access::denies_downgrade, config::evaluate_pending, is_before_point_of_no_return, seal,
-    with_image,
+    Preflight, UpgradeLine, access::denies_downgrade, config::evaluate_pending,
+    is_before_point_of_no_return, seal, with_image,
 };
 use crate::{
     decide::{

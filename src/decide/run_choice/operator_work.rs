@@ -13,7 +13,9 @@ use crate::{
         },
     },
     model::{
-        cluster::{ControllerError, OperationLock}, fact::Fact, kubernetes::workload::Workload,
+        cluster::{ControllerError, OperationLock},
+        fact::Fact,
+        kubernetes::workload::Workload,
         observation::Observation,
     },
 };

@@ -154,7 +154,7 @@ impl fmt::Display for Revision {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(
             self.controller_revision()
-                .map_or(&self.0, |_| "(unrevisioned)"),
+                .map_or(&self.0, |_| "unrevisioned"),
         )
     }
 }
