@@ -158,7 +158,9 @@ def _voters(cluster: OperatedCluster) -> Manifest:
 def _probe(cluster_name: str) -> Manifest:
     """A container that succeeds only if it reaches a server."""
     address = f"https://{cluster_name}-public:{names.API_PORT}"
-    script = f"BAO_CLIENT_TIMEOUT=5s BAO_MAX_RETRIES=1 bao status -address={address} -tls-skip-verify"
+    attempt = f"BAO_CLIENT_TIMEOUT=5s BAO_MAX_RETRIES=1 bao status -address={address} -tls-skip-verify"
+    # Under a policy, a new pod has no network in its first seconds.
+    script = " || ".join([attempt] * 4)
     return {"image": image_of(FROM), "command": ["sh"], "args": ["-c", script]}
 
 
