@@ -214,7 +214,7 @@ impl<P: Workloads, C: Clock> Workloads for WithDeadlines<'_, P, C> {
         fn set_partition(workload: &Workload, partition: u32, mode: WriteMode) -> ();
         fn evict(pod: &PodRef, mode: WriteMode) -> ();
         fn delete_pod(pod: &PodRef, mode: WriteMode) -> ();
-        fn unhold(workload: &Workload, mode: WriteMode) -> ();
+        fn unhold(workload: &Workload, normal: Hold, mode: WriteMode) -> ();
     }
 
     forward! {

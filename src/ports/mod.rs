@@ -166,8 +166,13 @@ pub trait Workloads {
     /// Deletes a pod with its UID as the precondition. This bypasses disruption budgets.
     async fn delete_pod(&self, pod: &PodRef, mode: WriteMode) -> Result<(), PortError>;
 
-    /// Restores `RollingUpdate` with partition 0, and removes baoctl's maintenance annotation.
-    async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError>;
+    /// Restores the normal update strategy, and removes baoctl's maintenance annotation.
+    async fn unhold(
+        &self,
+        workload: &Workload,
+        normal: Hold,
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
 
     /// Runs the operator's executor Job that steps the leader down, and waits for it to finish. A
     /// finished Job of the same name is deleted first, and a running one is reused.

@@ -101,7 +101,7 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         }
         Action::DisownTemplate => "ownership of the pod template released".to_owned(),
         Action::Unhold { pool } => {
-            format!("StatefulSet of the {pool} reset to RollingUpdate, partition 0")
+            format!("StatefulSet of the {pool} reset to its normal update strategy")
         }
         Action::WritePhase { status } => {
             let phase = status.phase.as_ref().map_or("none", |phase| phase.as_str());

@@ -11,9 +11,13 @@ use crate::{
     model::{
         cluster::{Cluster, OperationLock},
         image::repository,
-        kubernetes::workload::UpdateStrategy,
+        kubernetes::workload::{UpdateStrategy, Workload},
         names::Pool,
-        run::{action::Action, blocker::Blocker, record::RunRecord},
+        run::{
+            action::{Action, Hold},
+            blocker::Blocker,
+            record::RunRecord,
+        },
         version::Version,
     },
 };
@@ -80,17 +84,32 @@ pub(crate) fn asks_for_target(run: &RunRecord, cluster: &Cluster) -> bool {
 #[must_use]
 pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
     let workload = world.observed.workload(kind)?;
-    let held = !is_on_delete_at_rest(world, kind)
-        && !matches!(
-            workload.strategy,
-            UpdateStrategy::RollingUpdate { partition: 0, .. }
-        );
+    let held = if is_on_delete_at_rest(world, kind) {
+        if let Some(decision) = advance_current_revision(workload, kind) {
+            return Some(decision);
+        }
+        workload.strategy != UpdateStrategy::OnDelete
+    } else {
+        workload.partition() != Some(0)
+    };
     // Check the annotations as well as the strategy. A rollout by partition ends with the partition
     // already at 0, but the annotation that bypasses the operator's lock must still be removed.
     if held || workload.maintenance_ours || workload.operator_hold {
         return Some(Decision::Act(Action::Unhold { pool: kind }));
     }
     (!workload.is_observed()).then(|| Decision::wait(Blocker::NotObserved { pool: kind }))
+}
+
+/// The operator neither scales down nor switches its strategy while the pods are ahead of `currentRevision`,
+/// which Kubernetes advances only under `RollingUpdate`. The partition keeps it from replacing a pod.
+fn advance_current_revision(workload: &Workload, pool: Pool) -> Option<Decision> {
+    (workload.current_revision != workload.update_revision).then(|| match workload.strategy {
+        UpdateStrategy::OnDelete => Decision::Act(Action::Hold {
+            pool,
+            hold: Hold::Partition(workload.replicas),
+        }),
+        UpdateStrategy::RollingUpdate { .. } => Decision::wait(Blocker::NotObserved { pool }),
+    })
 }
 
 /// Writes the final status, once the operator has had time to react to the previous write.

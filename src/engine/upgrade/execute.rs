@@ -21,7 +21,7 @@ use crate::{
         names::{PodRef, Pool},
         observation::Observation,
         run::{
-            action::{Action, ReleaseBy},
+            action::{Action, Hold, ReleaseBy},
             halt::{Halt, HaltReason},
             intent::StepDownVia,
             pause::PauseRequest,
@@ -148,7 +148,12 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             }
             Action::StepDown { node } => self.step_down(node, observed, cluster).await?,
             Action::Unhold { pool } => {
-                kube.unhold(workload(observed, *pool)?, mode).await?;
+                let normal = match pool {
+                    Pool::Voters if cluster.spec.blue_green => Hold::OnDelete,
+                    _ => Hold::Partition(0),
+                };
+                kube.unhold(workload(observed, *pool)?, normal, mode)
+                    .await?;
             }
             Action::WritePhase { .. }
             | Action::EmptySelfInit

@@ -186,8 +186,13 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
         wire::delete(&self.locked, &what, &path, &pod.uid, mode).await
     }
 
-    async fn unhold(&self, workload: &Workload, mode: WriteMode) -> Result<(), PortError> {
-        self.release_set(workload, mode).await
+    async fn unhold(
+        &self,
+        workload: &Workload,
+        normal: Hold,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        self.release_set(workload, normal, mode).await
     }
 
     async fn step_down_job(&self, cluster: &Cluster, leader: &PodName) -> Result<(), PortError> {

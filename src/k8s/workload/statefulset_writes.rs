@@ -127,11 +127,12 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Sets the update strategy to `RollingUpdate` with partition 0, and removes baoctl's
+    /// Sets the update strategy to `normal`, and removes baoctl's
     /// annotations. A maintenance annotation that baoctl did not set stays.
     pub(crate) async fn release_set(
         &self,
         workload: &Workload,
+        normal: Hold,
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let set = self.same_set(workload).await?;
@@ -146,7 +147,7 @@ impl<C: Clock + 'static> Kube<C> {
                     "resourceVersion": workload.resource_version.0,
                     "annotations": { MAINTENANCE: null, MAINTENANCE_OURS: null },
                 },
-                "spec": rolling(0),
+                "spec": held(normal),
             });
             drop_operator_holds(&mut body, workload);
             return self
@@ -155,7 +156,7 @@ impl<C: Clock + 'static> Kube<C> {
                 .map(drop);
         }
         let stored = self
-            .write_set(workload, Patch::Merge, rolling(0), mode)
+            .write_set(workload, Patch::Merge, held(normal), mode)
             .await?;
         let annotated = self.maintenance_override && !workload.maintenance;
         if annotated && mode == WriteMode::Real {

@@ -207,8 +207,7 @@ pub enum Action {
         /// The kind of resource to delete.
         part: ColourPart,
     },
-    /// Set the update strategy back to `RollingUpdate` with partition 0, after every pod was
-    /// verified.
+    /// Restore the normal update strategy, after every pod was verified.
     Unhold {
         /// The StatefulSet to change.
         pool: Pool,

@@ -134,7 +134,8 @@ def next_changes(ctx: Context) -> Entry:
 
     user, flags = User(ctx, cluster, _AS_OPERATOR), (_AS_OPERATOR, "--allow-downtime", "--yes")
     runs.append(user.run("upgrade rolling", "--restart", *flags))
-    check(_voters(cluster)["status"].get("updatedReplicas") == 1, "the pod lacks the operator's template")
+    status = _voters(cluster)["status"]
+    check(status["currentRevision"] == status["updateRevision"], f"after the restart, the StatefulSet has {status}")
 
     cluster.change({"resources": {"requests": {"memory": "130Mi"}}})
     until(lambda: not _voters(cluster)["status"].get("updatedReplicas"), 60, "the operator changes the template")

@@ -141,7 +141,9 @@ async fn a_complete_leader_last_upgrade_leaves_only_the_original_field_managers(
     shared.pass(50);
     replace_all(&shared, &kube).await;
     let set = voters(&kube, Freshness::Watched).await;
-    kube.unhold(&set, Real).await.expect("released");
+    kube.unhold(&set, Hold::Partition(0), Real)
+        .await
+        .expect("released");
     shared.pass(100);
     let set = voters(&kube, Freshness::Watched).await;
     assert_eq!(set.current_revision, set.update_revision);

@@ -85,7 +85,9 @@ async fn maintenance_override_adds_its_annotation_and_removes_it_at_the_end() {
     let mut annotated = one("stuck-rolling/statefulsets");
     annotated["metadata"]["annotations"] = ours;
     api.answer(200, annotated.clone()).answer(200, annotated);
-    kube.unhold(&voters, Real).await.expect("released");
+    kube.unhold(&voters, Hold::Partition(0), Real)
+        .await
+        .expect("released");
     let asked = api.asked();
     assert_eq!(asked[0].line, format!("GET {SET}"));
     assert_eq!(
@@ -108,7 +110,9 @@ async fn a_maintenance_annotation_that_the_operator_has_removed_is_added_again_f
     for _ in 0..3 {
         api.answer(200, stripped.clone());
     }
-    kube.unhold(&voters, Real).await.expect("released");
+    kube.unhold(&voters, Hold::Partition(0), Real)
+        .await
+        .expect("released");
     let asked = api.asked();
     assert_eq!(
         asked[1].body["metadata"]["annotations"]["openbao.org/maintenance"],
@@ -129,7 +133,9 @@ async fn a_maintenance_annotation_set_by_another_user_is_kept() {
     let mut annotated = one("stuck-rolling/statefulsets");
     annotated["metadata"]["annotations"] = json!({ "openbao.org/maintenance": "true" });
     api.answer(200, annotated.clone()).answer(200, annotated);
-    kube.unhold(&voters, Real).await.expect("released");
+    kube.unhold(&voters, Hold::Partition(0), Real)
+        .await
+        .expect("released");
     let asked = api.asked();
     assert_eq!(asked.len(), 2);
     assert_eq!(

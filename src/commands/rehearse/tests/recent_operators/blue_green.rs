@@ -229,19 +229,21 @@ fn an_upgrade_ends_only_when_the_operator_has_applied_the_spec_to_green() {
 #[test]
 fn a_restart_gives_the_pods_the_template_that_the_operator_rendered_after_the_upgrade() {
     on_a_thread(|| {
-        let mut cluster = blue_green("");
-        cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
-        let updated = |it: &Cluster| {
-            let set = it.stored(Kind::StatefulSet, &it.world_voters());
-            set["status"]["updatedReplicas"].as_u64().unwrap_or(0)
-        };
-        cluster.wait(Duration::from_secs(60));
-        assert_eq!(updated(&cluster), 0);
-        cluster.ends(
-            "baoctl upgrade rolling prod -n vault --restart --as-operator",
-            DONE,
-        );
-        assert_eq!((cluster.result().pods.len(), updated(&cluster)), (3, 3));
+        for flag in ["--as-operator", "--maintenance-override"] {
+            let mut cluster = blue_green("");
+            cluster.ends(&format!("{UPGRADE} {flag}"), DONE);
+            let voters = |it: &Cluster| it.stored(Kind::StatefulSet, &it.world_voters());
+            cluster.wait(Duration::from_secs(60));
+            let before = voters(&cluster)["status"].take();
+            assert_ne!(before["currentRevision"], before["updateRevision"]);
+            cluster.world.lock().operator.kill();
+            let restart = format!("baoctl upgrade rolling prod -n vault --restart {flag}");
+            cluster.ends(&restart, DONE);
+            let set = voters(&cluster);
+            assert_eq!(set["status"]["currentRevision"], before["updateRevision"]);
+            assert_eq!(set["status"]["currentReplicas"], 3);
+            assert_eq!(set["spec"]["updateStrategy"], json!({ "type": "OnDelete" }));
+        }
     });
 }
 
