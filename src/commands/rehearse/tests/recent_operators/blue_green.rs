@@ -63,11 +63,15 @@ impl Cluster {
     /// Limits the user to the printed Role for `--maintenance-override`, with only the rules that
     /// `keeps` selects.
     fn bind_printed_role(&mut self, keeps: fn(&Rule) -> bool) {
+        self.bind_role_for(Purpose::BlueGreen, keeps);
+    }
+
+    fn bind_role_for(&mut self, purpose: Purpose, keeps: fn(&Rule) -> bool) {
         let account = Account {
             maintenance: true,
             ..Account::default()
         };
-        for mut role in for_cluster(&self.discovered(), Purpose::BlueGreen, &account, &[]).roles {
+        for mut role in for_cluster(&self.discovered(), purpose, &account, &[]).roles {
             role.rules.retain(keeps);
             self.world.lock().kubernetes.bind_role(USER, role);
         }
@@ -231,7 +235,10 @@ fn a_restart_gives_the_pods_the_template_that_the_operator_rendered_after_the_up
     on_a_thread(|| {
         for flag in ["--as-operator", "--maintenance-override"] {
             let mut cluster = blue_green("");
-            cluster.ends(&format!("{UPGRADE} {flag}"), DONE);
+            cluster.ends(&format!("{UPGRADE} --as-operator"), DONE);
+            if flag == "--maintenance-override" {
+                cluster.bind_role_for(Purpose::Rolling, |_| true);
+            }
             let voters = |it: &Cluster| it.stored(Kind::StatefulSet, &it.world_voters());
             cluster.wait(Duration::from_secs(60));
             let before = voters(&cluster)["status"].take();
