@@ -10,6 +10,7 @@ use super::job_pod::{self, JobPod};
 use crate::{
     k8s::names,
     model::{
+        blue_green::revision::Revision,
         cluster::Cluster,
         names::{ClusterRef, PodName, operator_server_name},
     },
@@ -82,6 +83,19 @@ impl Trust {
     }
 }
 
+/// The leader's revision, and the other one during a blue/green upgrade or its rollback.
+fn from_and_to(cluster: &Cluster, leader: &PodName) -> Vec<Revision> {
+    let Some((blue, green)) = cluster.blue_green_revisions() else {
+        return Vec::from_iter(cluster.status.blue_revision().cloned());
+    };
+    let green_set = green.statefulset(&cluster.reference.name);
+    if leader.as_str().starts_with(&green_set) {
+        vec![green, blue]
+    } else {
+        vec![blue, green]
+    }
+}
+
 /// Builds the Job that steps `leader` down.
 pub(super) fn job(
     cluster: &Cluster,
@@ -105,12 +119,11 @@ pub(super) fn job(
         ("UPGRADE_ACTION", ACTION.to_owned()),
         ("UPGRADE_JWT_AUTH_ROLE", cluster.spec.jwt_role.clone()),
     ];
-    // After a blue/green upgrade, the names of the pods have the revision.
-    let revision = cluster
-        .status
-        .blue_revision()
-        .filter(|it| it.controller_revision().is_none());
-    variables.extend(revision.map(|it| ("UPGRADE_BLUE_REVISION", it.as_str().to_owned())));
+    // The executor finds the pods by their revision.
+    let roles = ["UPGRADE_BLUE_REVISION", "UPGRADE_GREEN_REVISION"].into_iter();
+    let revisions = roles.zip(from_and_to(cluster, leader));
+    let labelled = revisions.filter(|(_, it)| it.controller_revision().is_none());
+    variables.extend(labelled.map(|(name, it)| (name, it.as_str().to_owned())));
     let token = json!({ "audience": "openbao-internal", "expirationSeconds": 3600, "path": "openbao-token" });
     let mut volumes = vec![json!({
         "name": "openbao-token",

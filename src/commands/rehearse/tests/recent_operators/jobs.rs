@@ -4,7 +4,7 @@ use std::{cell::RefCell, rc::Rc};
 
 use serde_json::{Value, json};
 
-use super::{Cluster, DONE, HALTED, REFUSED, cluster, on_a_thread};
+use super::{Cluster, DONE, HALTED, REFUSED, STOPPED, cluster, on_a_thread};
 use crate::{
     model::{check::finding::Verdict, run::halt::HaltReason},
     sim::kubernetes::{Key, Kind},
@@ -55,6 +55,26 @@ fn the_pod_of_each_job_has_the_operators_labels_and_pull_secrets() {
                 pod["containers"][0]["securityContext"]["readOnlyRootFilesystem"],
                 true
             );
+        }
+    });
+}
+
+#[test]
+fn the_step_down_job_of_a_rollback_looks_for_the_leader_in_green_and_for_its_successor_in_blue() {
+    on_a_thread(|| {
+        let mut cluster = with_spec("strategy: blueGreen", &json!({}));
+        cluster.ends(&format!("{BLUE_GREEN} --until cutover"), STOPPED);
+        let status = cluster.resource()["status"]["blueGreen"].take();
+        cluster.world.lock().turn_back(&cluster.scenario);
+        let line = "baoctl upgrade rollback prod -n vault --as-operator --step-down-via job";
+        let template = capture_job_template(&mut cluster, line);
+        let variables = template["spec"]["containers"][0]["env"].as_array();
+        for (name, field) in [
+            ("UPGRADE_BLUE_REVISION", "greenRevision"),
+            ("UPGRADE_GREEN_REVISION", "blueRevision"),
+        ] {
+            let expected = json!({ "name": name, "value": status[field] });
+            assert!(variables.expect("env").contains(&expected), "{variables:?}");
         }
     });
 }
