@@ -22,7 +22,7 @@ pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 pub const KUBERNETES: [&str; 1] = ["1.34.3"];
 
 /// The operator releases beside which the real scenarios have passed.
-const OPERATOR: [&str; 1] = ["0.7.1"];
+const OPERATOR: [&str; 2] = ["0.6.3", "0.7.1"];
 
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     let mut info = this();
