@@ -407,7 +407,8 @@ problems! {
         "Correct the cause that the operator's error names, usually in the spec.";
     VersionDiffers "version-differs" Error true,
         "No upgrade is unfinished, and every voter runs another version than the OpenBaoCluster's status has. The operator could replace them with an older one.",
-        "Declare the running version or a later one in the spec, and let the operator run.";
+        "Declare the running version or a later one in the spec. Then run the command that \
+         `status` prints, or let the operator run.";
     CertificateExpiring "certificate-expiring" Warning false,
         "A server presents a TLS certificate that has less than a tenth of its lifetime left, and less than seven days.",
         "Renew the certificate, then [reload it](#reload-a-certificate) or restart the servers.";

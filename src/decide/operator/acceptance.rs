@@ -24,7 +24,8 @@ pub(crate) enum Acceptance<'a> {
     Unknown,
 }
 
-/// Requires an operator that records what it applies. `generation` is the first that was read after the run, and `waited` is the time since the run.
+/// Requires an operator that records what it applies. `generation` is the first that was read after the
+/// run, and `waited` is the time since the run.
 pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -> Acceptance<'_> {
     let after = |limit, outcome| {
         if waited < limit {

@@ -66,10 +66,12 @@ fn the_quorum_check_passes_only_if_one_more_voter_can_be_lost() {
 #[test]
 fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
     let two: Mutation = |f| version(f, 1, Some("2.7.2"));
-    let ahead: Mutation = |f| all_versions(f, Some("2.7.2"));
+    let ahead: Mutation = |f| all_versions(f, Some("2.7.1"));
+    let on_target: Mutation = |f| all_versions(f, Some("2.7.2"));
     for (mutate, stopped, resumed) in [
         (two, Verdict::Fail, Verdict::Skipped),
         (ahead, Verdict::Fail, Verdict::Pass),
+        (on_target, Verdict::Pass, Verdict::Pass),
     ] {
         let verdict = |unfinished: Mutation| {
             Healthy::new().verdict("bao.versions-uniform", |f| {
@@ -84,7 +86,7 @@ fn server_versions_must_match_the_status_unless_an_upgrade_is_unfinished() {
     let finding = Healthy::new().finding("bao.versions-uniform", ahead);
     assert_eq!(
         finding.message,
-        "all servers run 2.7.2, but status.currentVersion is 2.6.2"
+        "all servers run 2.7.1, but status.currentVersion is 2.6.2"
     );
     each_is(
         "bao.versions-uniform",
