@@ -48,7 +48,9 @@ pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -
         // Before it applies these changes, the operator works on Raft or on the read replicas' pods, or
         // finishes an earlier rollout.
         let is_changing = voters.replicas != cluster.spec.replicas
-            || voters.partition().is_some() && voters.outdated().next().is_some()
+            || voters.partition().is_some()
+                && !voters.has_deferred_template()
+                && voters.outdated().next().is_some()
             || cluster.operator_upgrade().is_some()
             || !has_voters && sets.any(|it| has_applied(it, generation) == Some(true));
         if has_voters || is_changing {
