@@ -1,5 +1,5 @@
 # The Argo CD Application for argo-cd-operator.yaml. The directory
-# `openbao` contains the hooks from that file, and the OpenBaoCluster.
+# `openbao` contains the objects from that file, and the OpenBaoCluster.
 # Do not put this file in that directory.
 #
 # Keep other workloads, hooks and sync waves out of this Application, because their health

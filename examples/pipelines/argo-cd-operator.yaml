@@ -1,6 +1,7 @@
 # Argo CD hooks for the OpenBaoCluster `prod` in the namespace `vault`. Put them in the same
 # Application. Each sync pauses the operator, applies the spec, and then upgrades to it.
-# Turn off sync retries, as in argo-cd-application.yaml.
+# Turn off sync retries, as in argo-cd-application.yaml. The policy at the end needs
+# Kubernetes 1.30, and a project that allows its cluster-scoped kinds.
 #
 # Before you add these Jobs, create the cluster, copy baoctl's image to a registry, and create
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
@@ -102,3 +103,43 @@ spec:
             - { name: snapshots, mountPath: /snapshots }
       volumes:
         - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }
+---
+# Denies a new version or image in a sync without hooks, such as a selective sync or self-healing.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: baoctl-pause.vault
+spec:
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: vault } }
+    resourceRules:
+      - apiGroups: [openbao.org, kubebao.org]
+        apiVersions: ["*"]
+        resources: [openbaoclusters]
+        resourceNames: [prod]
+        operations: [UPDATE]
+        scope: Namespaced
+  validations:
+    # A diff is a dry run. A repair also pauses the operator, but unpauses it without an upgrade.
+    - expression: >-
+        request.dryRun ||
+        object.spec.version == oldObject.spec.version &&
+        object.spec.?image.orValue('') == oldObject.spec.?image.orValue('') ||
+        object.spec.?paused.orValue(false) && object.metadata.?annotations.orValue({}).exists(key,
+        key == 'baoctl.openbao.org/pause-requested' ||
+        key == 'baoctl.openbao.org/run' && !object.metadata.annotations[key].contains('"repair":'))
+      # After the default reason, Invalid, a forced apply would delete the cluster and create it again.
+      reason: Forbidden
+      message: >-
+        The operator would apply this spec.version or spec.image without checks, consent or a snapshot.
+        Sync the whole Application, so that its hooks run, or revert this commit.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: baoctl-pause.vault
+spec:
+  policyName: baoctl-pause.vault
+  validationActions: [Deny]

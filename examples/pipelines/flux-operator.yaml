@@ -1,10 +1,11 @@
 # Flux Kustomizations for the OpenBaoCluster `prod` in the namespace `vault`. They apply a commit
 # in three steps: pause the operator, apply the spec, and upgrade to it.
 #
-# `./openbao` holds the OpenBaoCluster. `./openbao-pause` and `./openbao-upgrade` each hold one of
-# the Jobs below. Flux runs a Job again only if the Job has changed, so change the annotation
-# `example.com/release` of BOTH Jobs in the commit that changes the version. Other commits run
-# neither Job. Do not set ttlSecondsAfterFinished: Flux would recreate the pause Job on its own.
+# `./openbao` holds the OpenBaoCluster, `./openbao-pause` the first Job with the policy and its
+# binding, and `./openbao-upgrade` the second Job. Flux runs a Job again only if the Job has
+# changed, so the policy denies a new version or image until you change the annotation
+# `example.com/release` of both Jobs. It needs Kubernetes 1.30.
+# Do not set ttlSecondsAfterFinished: Flux would recreate the pause Job on its own.
 #
 # Before you add these Jobs, create the cluster, copy baoctl's image to a registry, and create
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
@@ -146,3 +147,43 @@ spec:
             - { name: snapshots, mountPath: /snapshots }
       volumes:
         - { name: snapshots, persistentVolumeClaim: { claimName: baoctl-snapshots } }
+---
+# Denies a new version or image unless the pause Job has run, or baoctl is upgrading the cluster.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: baoctl-pause.vault
+spec:
+  matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: vault } }
+    resourceRules:
+      - apiGroups: [openbao.org, kubebao.org]
+        apiVersions: ["*"]
+        resources: [openbaoclusters]
+        resourceNames: [prod]
+        operations: [UPDATE]
+        scope: Namespaced
+  validations:
+    # A diff is a dry run. A repair also pauses the operator, but unpauses it without an upgrade.
+    - expression: >-
+        request.dryRun ||
+        object.spec.version == oldObject.spec.version &&
+        object.spec.?image.orValue('') == oldObject.spec.?image.orValue('') ||
+        object.spec.?paused.orValue(false) && object.metadata.?annotations.orValue({}).exists(key,
+        key == 'baoctl.openbao.org/pause-requested' ||
+        key == 'baoctl.openbao.org/run' && !object.metadata.annotations[key].contains('"repair":'))
+      # After the default reason, Invalid, a forced apply would delete the cluster and create it again.
+      reason: Forbidden
+      message: >-
+        The operator would apply this spec.version or spec.image without checks, consent or a snapshot.
+        Change the annotation example.com/release of both Jobs, or revert this commit.
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: baoctl-pause.vault
+spec:
+  policyName: baoctl-pause.vault
+  validationActions: [Deny]

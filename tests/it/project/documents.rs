@@ -10,7 +10,12 @@ use std::{
 
 use baoctl::{cli::Cli, sim::scenario::Scenario};
 use clap::error::ErrorKind;
-use k8s_openapi::api::{batch::v1::Job, core::v1::ServiceAccount, rbac::v1::RoleBinding};
+use k8s_openapi::api::{
+    admissionregistration::v1::{ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding},
+    batch::v1::Job,
+    core::v1::ServiceAccount,
+    rbac::v1::RoleBinding,
+};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
@@ -148,6 +153,10 @@ fn the_example_jobs_have_no_unknown_kubernetes_fields() {
             }
             Some("RoleBinding") => known::<RoleBinding>(&manifest),
             Some("ServiceAccount") => known::<ServiceAccount>(&manifest),
+            Some("ValidatingAdmissionPolicy") => known::<ValidatingAdmissionPolicy>(&manifest),
+            Some("ValidatingAdmissionPolicyBinding") => {
+                known::<ValidatingAdmissionPolicyBinding>(&manifest)
+            }
             other => panic!("{other:?}"),
         };
         assert_eq!(same, manifest);

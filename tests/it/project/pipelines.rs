@@ -74,6 +74,21 @@ fn the_argo_cd_operator_hooks_run_before_and_after_the_spec_is_applied() {
     );
 }
 
+/// Real scenarios run both policies.
+#[test]
+fn the_gitops_examples_bind_the_same_rule_for_a_new_version() {
+    let [argo_cd, flux] = ["argo-cd-operator", "flux-operator"].map(|name| {
+        let mut manifests = manifests(&format!("pipelines/{name}"));
+        let binding = manifests.pop().expect(name);
+        let mut policy = manifests.pop().expect(name);
+        assert_eq!(binding["spec"]["policyName"], policy["metadata"]["name"]);
+        assert_eq!(binding["spec"]["validationActions"], json!(["Deny"]));
+        policy["spec"]["validations"][0]["message"] = Value::Null;
+        policy
+    });
+    assert_eq!(argo_cd, flux);
+}
+
 /// Without a limit, an automated sync is retried five times, and each retry resumes a halted run.
 #[test]
 fn argo_cd_does_not_retry_a_failed_sync() {

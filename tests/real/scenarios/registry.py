@@ -14,7 +14,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                read_replicas, main_jobs, reinitialize, repair, repair_advice, repair_faults, repair_speed, restarted, restore, restore_faults,
                repair_ordinary, restore_in_place, restore_receiver, restore_staged,
                checked_input, cures, history, doubts, egress, everyday, everyday_standalone, everyday_surroundings,
-               gitops, gitops_namespace, gitops_storage, released_rights, replacement, reverts, staying_up, trial_control, untested_changes, valid_changes,
+               gitops, gitops_namespace, gitops_operator, gitops_storage, released_rights, replacement, reverts, staying_up, trial_control, untested_changes, valid_changes,
                operator_accepts, unattended, unattended_operator,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, write_gap)
@@ -24,7 +24,7 @@ def all_scenarios():
     """Every scenario: those that measure first, then the long ones."""
     return [*rolling.SCENARIOS, *by_hand.SCENARIOS, *killed.SCENARIOS, *everyday.SCENARIOS,
             *reverts.SCENARIOS, *cures.SCENARIOS, *everyday_standalone.SCENARIOS, *everyday_surroundings.SCENARIOS,
-            *gitops.SCENARIOS, *gitops_namespace.SCENARIOS, *gitops_storage.SCENARIOS,
+            *gitops.SCENARIOS, *gitops_namespace.SCENARIOS, *gitops_operator.SCENARIOS, *gitops_storage.SCENARIOS,
             *unattended.SCENARIOS, *unattended_operator.SCENARIOS, *doubts.SCENARIOS,
             *checked_input.SCENARIOS, *history.SCENARIOS, *valid_changes.SCENARIOS,
             *interrupted.SCENARIOS, *shapes.SCENARIOS,
