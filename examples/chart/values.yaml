@@ -28,8 +28,8 @@ auth:
 allowDowntime: false
 # Set this only if a program enters the unseal keys. Otherwise, a Shamir server is never restarted.
 hasUnsealer: false
-# Denies a new image whose tag is beyond maxVersion or has no minor version, and a change from file storage to
-# pebbledb. It needs permission to create cluster-scoped objects.
+# Denies a new image whose tag is beyond maxVersion or has no minor version. For a server with file storage, it also
+# denies OpenBao 2.7 and pebbledb. It needs permission to create cluster-scoped objects.
 admissionPolicy: true
 # The ConfigMaps and Secrets of further -config files, which baoctl must be able to read.
 configSources:

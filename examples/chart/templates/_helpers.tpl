@@ -38,3 +38,10 @@
 {{- end -}}
 {{ toJson $resources }}
 {{- end }}
+
+{{/* Both policies deny the last step of OpenBao's guide to pebbledb, so one command marks both objects. */}}
+{{- define "baoctl.pebbledbAdvice" -}}
+{{- $objects := printf "configmap/%s-config statefulset/%s" .Values.cluster .Values.cluster -}}
+{{- $command := printf "kubectl -n %s annotate %s baoctl.openbao.org/migrated-to=pebbledb" (include "baoctl.namespace" .) $objects -}}
+If you have already moved the data to pebbledb, do not revert. Run `{{ $command }}`, and apply this change again.
+{{- end }}

@@ -4,7 +4,6 @@
 {{- $name := printf "%s.%s.storage-%s" .Values.name $namespace (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 8) }}
 {{- $binding := printf "%s-cache" $name }}
 {{- $config := printf "%s-config" .Values.cluster }}
-{{- $migrated := "baoctl.openbao.org/migrated-to" }}
 # Chart 0.30 has pebbledb storage, with which a server that has file storage restarts without its data.
 # Give no policy a parameter. Every extension API server would watch its kind, and become unready if it may not.
 apiVersion: admissionregistration.k8s.io/v1
@@ -38,12 +37,11 @@ spec:
     - expression: >-
         !variables.storage[0].exists(it, it.endsWith('file')) ||
         !variables.storage[1].exists(it, it.endsWith('pebbledb')) ||
-        [oldObject, object].exists(config, config.metadata.?annotations[?'{{ $migrated }}'].orValue('') == 'pebbledb')
+        [oldObject, object].exists(config, config.metadata.?annotations[?'baoctl.openbao.org/migrated-to'].orValue('') == 'pebbledb')
       message: >-
         This server has file storage, which OpenBao 2.7 and the pebbledb storage of chart 0.30 cannot read. Do not
         reinstall the release. If the data is still in file storage, revert this change, and move the data to Raft with
-        `baoctl migrate {{ .Values.cluster }} -n {{ $namespace }}`. If you have already moved it to pebbledb, do not revert. Run
-        `kubectl -n {{ $namespace }} annotate configmap {{ $config }} {{ $migrated }}=pebbledb`, and apply this change again.
+        `baoctl migrate {{ .Values.cluster }} -n {{ $namespace }}`. {{ include "baoctl.pebbledbAdvice" . }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -190,7 +190,7 @@ class Release:
         return sorted(it.name for it in self.snapshots.glob("*.snap"))
 
 
-def _set_image(cluster: ChartCluster, image: str, *flags: str) -> str:
+def set_image(cluster: ChartCluster, image: str, *flags: str) -> str:
     """Patch the StatefulSet, and return the denial of a policy, if any."""
     patch = {"spec": {"template": {"spec": {"containers": [{"name": "openbao", "image": image}]}}}}
     words = ("patch", "statefulset", "prod", "-n", NAMESPACE, "-p", json.dumps(patch), *flags)
@@ -200,7 +200,7 @@ def _set_image(cluster: ChartCluster, image: str, *flags: str) -> str:
 
 
 def is_denied(cluster: ChartCluster, image: str) -> bool:
-    return "raising maxVersion" in _set_image(cluster, image, "--dry-run=server")
+    return "raising maxVersion" in set_image(cluster, image, "--dry-run=server")
 
 
 def _check_tags(release: Release) -> None:
@@ -219,10 +219,10 @@ def _check_tags(release: Release) -> None:
         (f"mirror.example.com/openbao{digest}", ""),
         (f"mirror.example.com/openbao{other}", _NO_VERSION),
     ):
-        denial = _set_image(release.cluster, image)
+        denial = set_image(release.cluster, image)
         check(says in denial and bool(says) == bool(denial), f"the policy misjudges {image}: {denial}")
     release.kubectl("set", "env", "statefulset/prod", "WITH_THE_SAME_IMAGE=1")
-    check(not _set_image(release.cluster, image_of(TO)), "the policy denies the return to a version")
+    check(not set_image(release.cluster, image_of(TO)), "the policy denies the return to a version")
 
 
 def _idle_run(release: Release) -> dict[str, int]:
