@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Shared by .ci/run and .ci/stage: the build cache.
+# Shared by .ci/run and .ci/stage: the build cache, and the tools in it.
 
 cache=$(realpath -m "${BAOCTL_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/baoctl-ci}")
 export CARGO_TARGET_DIR=$cache/target
@@ -9,6 +9,7 @@ export CARGO_INCREMENTAL=0 CARGO_PROFILE_RELEASE_LTO=false
 export PYTHONDONTWRITEBYTECODE=1
 # With these set, tests would rewrite their expectations or run another binary.
 unset BLESS BAOCTL
+shellcheck_package=shellcheck=0.11.0
 
 # Reserves the cache for this checkout until the script exits.
 open_cache() {
@@ -27,4 +28,17 @@ open_cache() {
 	echo "$PWD" >"$cache/checkout"
 	rm -rf "$CARGO_TARGET_DIR/tmp"
 	[ ! -d "$CARGO_TARGET_DIR" ] || mkdir "$CARGO_TARGET_DIR/tmp"
+}
+
+# conda_install PACKAGE...: prints the directory of an environment with these conda-forge packages.
+conda_install() {
+	local prefix installer
+	prefix=$cache/conda/$(echo "$@" | tr -c 'a-z0-9.\n' -)
+	installer=$(type -P micromamba mamba conda | head -n 1) || true
+	[ -f "$prefix/complete" ] || {
+		rm -rf "$prefix"
+		"${installer:?requires micromamba, mamba or conda}" create --quiet --yes --prefix "$prefix" \
+			--override-channels --channel conda-forge "$@" >&2 && touch "$prefix/complete"
+	} || return
+	echo "$prefix"
 }

@@ -1,3 +1,4 @@
+# shellcheck shell=sh
 # Receives a snapshot in the leader's container, and uploads it from there. Arguments: a directory
 # on the data volume, the size, the SHA-256, whether the seal key differs, and the flags of `bao`.
 #
