@@ -32,7 +32,7 @@ impl<C: Clock + 'static> Kube<C> {
         let name = &self.reference.name;
         let set = self.api::<StatefulSet>().get(name).await.ok()?;
         let config = self.api::<ConfigMap>().get(&format!("{name}-config")).await;
-        let selector = Selector::try_from(set.spec?.selector).ok()?;
+        let selector = Selector::try_from(set.spec.selector).ok()?;
         let own = ListParams::default().labels_from(&selector);
         let pods = self.api::<Pod>().list(&own).await.ok()?;
         let lock = self.stored_lease().await.ok()?.unwrap_or_default();

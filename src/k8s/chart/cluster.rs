@@ -133,13 +133,13 @@ fn cluster_of(
     let running = old.or(pods.first()).and_then(|pod| pod.image.as_ref());
     let plain_template = server(set).is_some_and(is_plain);
     let mixed_tls = pods.iter().any(|pod| pod.plain_http != plain_template);
-    let spec = set.spec.as_ref();
+
     let missing = |field| PortError::other(format!("statefulset {reference} has no {field}"));
     let known = |text: Option<String>, field| {
         text.map(|text| sanitized(&text, LONGEST))
             .ok_or_else(|| missing(field))
     };
-    let replicas = spec.and_then(|spec| spec.replicas?.try_into().ok());
+    let replicas = set.spec.replicas.and_then(|it| it.try_into().ok());
     let record = notes.get(RunRecord::ANNOTATION);
     Ok(Cluster {
         reference: reference.clone(),
@@ -173,7 +173,7 @@ fn cluster_of(
 /// must select `component=server`, have an `openbao` container and have no owner
 /// (`docs/facts/chart.md` H3).
 pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
-    let spec = set.spec.as_ref()?;
+    let spec = &set.spec;
     let labels = spec.selector.match_labels.as_ref()?;
     let is_server = labels.get("component").is_some_and(|part| part == "server");
     server(set)?;

@@ -46,7 +46,7 @@ pub(super) fn of(set: &StatefulSet) -> ChartHold {
 }
 
 fn strategy(set: &StatefulSet) -> Option<&StatefulSetUpdateStrategy> {
-    set.spec.as_ref()?.update_strategy.as_ref()
+    set.spec.update_strategy.as_ref()
 }
 
 /// A lost or unreadable annotation stands for the chart's own strategy, so that the hold can still end.

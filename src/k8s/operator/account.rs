@@ -104,7 +104,7 @@ pub(crate) async fn executor_image(
         })?;
     let mut images: Vec<String> = deployments
         .into_iter()
-        .filter_map(|deployment| deployment.spec?.template.spec)
+        .filter_map(|deployment| deployment.spec.template.spec)
         .filter_map(|pod| image_in(&pod, group))
         .collect();
     images.sort();
@@ -130,7 +130,7 @@ async fn deployments(
     let listed = api.list(&ListParams::default()).await;
     let mut all = listed.map_err(|it| port_error("deployments", it))?.items;
     all.retain(|it| {
-        let pod = it.spec.as_ref().and_then(|it| it.template.spec.as_ref());
+        let pod = it.spec.template.spec.as_ref();
         pod.and_then(|it| it.service_account_name.as_ref()) == Some(&account.name)
     });
     Ok(all)

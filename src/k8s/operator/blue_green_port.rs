@@ -50,7 +50,7 @@ impl<C: Clock + 'static> Colours for Kube<C> {
             .iter()
             .filter(|set| belongs(&***set, cluster))
             .filter_map(|set| {
-                let labels = set.spec.as_ref()?.selector.match_labels.as_ref()?;
+                let labels = set.spec.selector.match_labels.as_ref()?;
                 Revision::named(labels.get(Revision::LABEL)?)
             })
             .collect();

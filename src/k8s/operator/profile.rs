@@ -183,7 +183,7 @@ fn has_later_protocol(status: &Value) -> bool {
 
 /// The major and minor version of the operator that rendered a StatefulSet. Its init image has that tag.
 fn rendering_release(set: &StatefulSet) -> Option<(u64, u64)> {
-    let pod = set.spec.as_ref()?.template.spec.as_ref()?;
+    let pod = set.spec.template.spec.as_ref()?;
     let containers = pod.init_containers.iter().flatten();
     let mut images = containers.filter_map(|it| it.image.as_deref());
     let own = images.find(|it| image::repository(it).ends_with("/openbao-init"))?;

@@ -28,10 +28,7 @@ const GAP: u32 = 6;
 
 /// The name of each claim template, and that of the pod's claim.
 pub(super) fn names(set: &StatefulSet, pod: &PodName) -> Vec<(String, String)> {
-    let templates = set
-        .spec
-        .iter()
-        .flat_map(|it| it.volume_claim_templates.iter().flatten());
+    let templates = set.spec.volume_claim_templates.iter().flatten();
     templates
         .map(|it| (it.name_any(), format!("{}-{pod}", it.name_any())))
         .collect()
@@ -61,10 +58,7 @@ pub(super) fn parse(claim: PersistentVolumeClaim) -> Claim {
 
 /// A StatefulSet copies its selector to its claims, and a release keeps that when it is renamed.
 fn is_of_former_name(claim: &PersistentVolumeClaim, set: &StatefulSet) -> bool {
-    let selector = set
-        .spec
-        .as_ref()
-        .and_then(|it| it.selector.match_labels.as_ref());
+    let selector = set.spec.selector.match_labels.as_ref();
     let name = claim.name_any();
     // The name is TEMPLATE-SET-ORDINAL.
     let Some((stem, _)) = name
@@ -73,10 +67,7 @@ fn is_of_former_name(claim: &PersistentVolumeClaim, set: &StatefulSet) -> bool {
     else {
         return false;
     };
-    let mut templates = set
-        .spec
-        .iter()
-        .flat_map(|it| it.volume_claim_templates.iter().flatten());
+    let mut templates = set.spec.volume_claim_templates.iter().flatten();
     let owner = templates.find_map(|it| stem.strip_prefix(&format!("{}-", it.name_any())));
     owner.is_some_and(|it| it != set.name_any())
         && claim

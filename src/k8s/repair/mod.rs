@@ -293,11 +293,7 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
 
     async fn start_helper(&self, task: &HelperTask<'_>, mode: WriteMode) -> Result<(), PortError> {
         let set = self.voters_object(task.statefulset).await?;
-        let template = set
-            .spec
-            .clone()
-            .and_then(|it| it.template.spec)
-            .unwrap_or_default();
+        let template = set.spec.template.spec.clone().unwrap_or_default();
         let mut server = self.admitted_spec(task).await?;
         // The template can have the correction of a selector that no node matches.
         if let Some(spec) = server.as_mut().filter(|it| it.node_name.is_none())

@@ -35,10 +35,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     pub(super) async fn read_supply(&self, statefulset: &str) -> Result<Supply, PortError> {
         let set = self.voters_object(statefulset).await?;
-        let templates = set
-            .spec
-            .iter()
-            .flat_map(|it| it.volume_claim_templates.iter().flatten());
+        let templates = set.spec.volume_claim_templates.iter().flatten();
         let (classes, volumes) = futures::join!(
             self.list_all::<storage::StorageClass>("storageclasses", CLASSES),
             self.list_all::<core::PersistentVolume>("persistentvolumes", VOLUMES),

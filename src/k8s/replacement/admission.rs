@@ -64,7 +64,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     async fn control(&self, compared: &Comparison) -> Result<Running, PortError> {
         let mut copy = compared.before.clone();
-        copy.spec.get_or_insert_default().template = as_template(&compared.running);
+        copy.spec.template = as_template(&compared.running);
         let template = compared.pod_of(&compared.before)?;
         let pod = compared.pod_of(&copy)?;
         Ok(

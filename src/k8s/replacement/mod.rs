@@ -83,7 +83,7 @@ pub(super) struct Comparison {
 }
 
 fn template(set: &StatefulSet) -> PodTemplateSpec {
-    set.spec.as_ref().map_or_default(|it| it.template.clone())
+    set.spec.template.clone()
 }
 
 fn revision(pod: &Pod) -> &str {
@@ -265,12 +265,7 @@ impl<C: Clock + 'static> Kube<C> {
         if let Some(proposed) = rollout.proposed {
             after.spec.clone_from(&proposed.set.spec);
         }
-        let spec = after
-            .spec
-            .get_or_insert_default()
-            .template
-            .spec
-            .get_or_insert_default();
+        let spec = after.spec.template.spec.get_or_insert_default();
         if let Some(server) = spec.containers.iter_mut().find(|it| it.name == CONTAINER) {
             server.image = rollout.image.map(str::to_owned).or(server.image.take());
         }
@@ -279,7 +274,7 @@ impl<C: Clock + 'static> Kube<C> {
         let probes = self.probes_of(server, spec);
         let mut changes = changes::of_template(&old, baseline, &template(&after), &probes);
         changes.extend(server.into_iter().flat_map(changes::of_config));
-        before.spec.get_or_insert_default().template = old;
+        before.spec.template = old;
         Ok(Box::new(Comparison {
             running: Rc::clone(running),
             before,
@@ -307,7 +302,7 @@ impl<C: Clock + 'static> Kube<C> {
             Some(template(live))
         } else if is_name(name) {
             let read = self.read_revision(name).await;
-            let data = if_permitted(read)?.flatten().and_then(|it| it.data);
+            let data = if_permitted(read)?.flatten().map(|it| it.data);
             data.and_then(|it| from_value(it.0.pointer("/spec/template")?.clone()).ok())
         } else {
             None
@@ -348,9 +343,7 @@ impl<C: Clock + 'static> Replacements for Kube<C> {
         let set = self
             .statefulset(&workload.name, Pool::Voters, Freshness::Watched)
             .await?;
-        let spec = set
-            .as_ref()
-            .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
+        let spec = set.as_ref().and_then(|it| it.spec.template.spec.as_ref());
         Ok(spec.map_or_default(|it| self.probes_of(server, it)))
     }
 

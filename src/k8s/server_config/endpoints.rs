@@ -58,7 +58,7 @@ impl<C: Clock + 'static> Kube<C> {
         if let Some(failure) = gap.and_then(sources::failed_read) {
             return Err(failure);
         }
-        let spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
+        let spec = set.spec.template.spec.as_ref();
         if spec.is_some_and(has_proxy) {
             let why = format!("another container serves port {DEFAULT_PORT}");
             return Err(PortError::Invalid(why));

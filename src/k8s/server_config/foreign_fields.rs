@@ -36,11 +36,8 @@ fn is_foreign(live: &StatefulSet, path: &[&str]) -> bool {
 
 /// Adds the foreign labels, annotations and variables of `live` to `proposed`.
 pub(super) fn keep(live: &StatefulSet, proposed: &mut StatefulSet) {
-    let (Some(now), Some(next)) = (&live.spec, &mut proposed.spec) else {
-        return;
-    };
-    let now = &now.template;
-    let next = &mut next.template;
+    let now = &live.spec.template;
+    let next = &mut proposed.spec.template;
     if let (Some(now), Some(next)) = (&now.metadata, &mut next.metadata) {
         for (field, now, next) in [
             ("f:labels", &now.labels, &mut next.labels),

@@ -29,9 +29,7 @@ impl<C: Clock + 'static> Kube<C> {
             .as_deref()
             .and_then(statefulsets::server)
             .ok_or_else(missing)?;
-        let pod = set
-            .as_deref()
-            .and_then(|it| it.spec.as_ref()?.template.spec.as_ref());
+        let pod = set.as_deref().and_then(|it| it.spec.template.spec.as_ref());
         let volumes = pod.and_then(|it| it.volumes.as_deref()).unwrap_or_default();
         let locate = |file: &String| secret_file(container, volumes, file);
         let certificate = endpoints.certificate_file.as_ref();

@@ -190,20 +190,14 @@ impl RenderedObjects {
     }
 
     pub(crate) fn has_init_container(&self) -> bool {
-        let pod = self
-            .set
-            .spec
-            .as_ref()
-            .and_then(|it| it.template.spec.as_ref());
+        let pod = self.set.spec.template.spec.as_ref();
         pod.and_then(|it| it.init_containers.as_ref())
             .is_some_and(|it| !it.is_empty())
     }
 
     /// The fields that differ from the `live` StatefulSet, and that Kubernetes does not let Helm change.
     pub(crate) fn immutable_changes(&self, live: &StatefulSet) -> Vec<&'static str> {
-        let (Some(now), Some(next)) = (&live.spec, &self.set.spec) else {
-            return Vec::new();
-        };
+        let (now, next) = (&live.spec, &self.set.spec);
         let is_parallel =
             |it: &StatefulSetSpec| it.pod_management_policy.as_deref() == Some("Parallel");
         // The API server adds defaults to a claim, and normalizes its size.

@@ -124,17 +124,14 @@ impl<C: Clock + 'static> Kube<C> {
             }
         }
         let next_sources = with_proposed(sources.clone(), proposed);
-        let labels = set
-            .spec
-            .as_ref()
-            .and_then(|spec| spec.template.metadata.as_ref());
+        let labels = set.spec.template.metadata.as_ref();
         let labels = labels
             .and_then(|metadata| metadata.labels.clone())
             .unwrap_or_default();
         let sources = &sources;
         let next_sources = &next_sources;
         let labels = &labels;
-        let next_spec = set.spec.as_ref().and_then(|it| it.template.spec.as_ref());
+        let next_spec = set.spec.template.spec.as_ref();
         let servers = launches.iter().map(|(now, next)| async move {
             let found = match now {
                 Some(now) => Some(
@@ -294,9 +291,7 @@ pub(super) fn started(workload: &Workload, name: &PodName) -> Option<Timestamp> 
 /// volume of the same name. The claims are therefore listed first, so that a search by name finds
 /// the claim.
 pub(super) fn volumes_of(set: &StatefulSet, pod: &PodName) -> Vec<Volume> {
-    let Some(spec) = &set.spec else {
-        return Vec::new();
-    };
+    let spec = &set.spec;
     let claims = spec
         .volume_claim_templates
         .iter()

@@ -88,7 +88,6 @@ fn init_containers(set: &StatefulSet, store: &Store) -> Option<String> {
     // Helm replaces a list as a whole.
     let others = set
         .spec
-        .as_ref()?
         .template
         .spec
         .as_ref()?

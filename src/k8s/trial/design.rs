@@ -104,7 +104,7 @@ impl<C: Clock + 'static> Kube<C> {
         let current = self.statefulset(&workload.name, Pool::Voters, Freshness::Fresh);
         let current = current.await?.ok_or_else(missing)?;
         let set: &StatefulSet = proposed.map_or(&current, |it| &it.set);
-        let template = &set.spec.as_ref().ok_or_else(missing)?.template;
+        let template = &set.spec.template;
         let container = statefulsets::server(set).ok_or_else(missing)?;
         // Compare with a server that has not been replaced yet, if there is one.
         let like = workload.outdated().next().or(workload.pods.first());
@@ -250,11 +250,8 @@ impl<C: Clock + 'static> Kube<C> {
             it if compared.is_unchanged() => (Control::Identical, it),
             it => (Control::Exact, it),
         };
-        let selection = Selection::new(
-            &set.spec.as_ref()?.template,
-            &volumes,
-            &needed_files(config, &inputs),
-        )?;
+        let selection =
+            Selection::new(&set.spec.template, &volumes, &needed_files(config, &inputs))?;
         Some((
             kind,
             self.variant(

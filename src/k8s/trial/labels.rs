@@ -46,9 +46,7 @@ pub(super) async fn for_trial<C: Clock + 'static>(kube: &Kube<C>, set: &Stateful
 }
 
 fn unselected(set: &StatefulSet, mut selectors: Vec<LabelSelector>) -> Labels {
-    let Some(spec) = &set.spec else {
-        return Labels::new();
-    };
+    let spec = &set.spec;
     let metadata = spec.template.metadata.as_ref();
     let all = metadata
         .and_then(|it| it.labels.clone())

@@ -37,15 +37,15 @@ fn parse(budget: &PodDisruptionBudget, replicas: u32) -> DisruptionBudget {
     let is_current = status.observed_generation >= budget.metadata.generation;
     // `expectedPods` can be too low: with an integer `minAvailable`, it counts only the pods that
     // exist now. Use `replicas` if that is higher.
-    let pods = i64::from(status.expected_pods).max(replicas.into());
+    let pods = i64::from(status.expected_pods.unwrap_or_default()).max(replicas.into());
+    let allowed = status.disruptions_allowed.unwrap_or_default();
+    let required = status.desired_healthy.unwrap_or_default();
     DisruptionBudget {
         name: clean(&budget.name_any()),
-        allowed: status.disruptions_allowed,
-        healthy: status.current_healthy,
-        required: status.desired_healthy,
-        never_allows: is_current
-            && status.disruptions_allowed < 1
-            && i64::from(status.desired_healthy) >= pods.max(1),
+        allowed,
+        healthy: status.current_healthy.unwrap_or_default(),
+        required,
+        never_allows: is_current && allowed < 1 && i64::from(required) >= pods.max(1),
     }
 }
 

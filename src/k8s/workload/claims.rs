@@ -52,7 +52,7 @@ impl<C: Clock + 'static> Kube<C> {
         statefulset: &str,
     ) -> Result<ReplaceableStorage, PortError> {
         let set = self.statefulset(statefulset, Pool::Voters, Freshness::Fresh);
-        let spec = set.await?.and_then(|it| it.spec.clone());
+        let spec = set.await?.map(|it| it.spec.clone());
         let spec = spec.ok_or_else(|| PortError::NotFound(format!("statefulset {statefulset}")))?;
         let mut storage = ReplaceableStorage::default();
         for template in spec.volume_claim_templates.iter().flatten() {

@@ -17,7 +17,10 @@ use crate::{
 /// ready in both.
 pub(crate) fn endpoints(slices: &[Rc<EndpointSlice>]) -> Vec<Endpoint> {
     let mut found = BTreeMap::new();
-    for stored in slices.iter().flat_map(|slice| &slice.endpoints) {
+    for stored in slices
+        .iter()
+        .flat_map(|slice| slice.endpoints.iter().flatten())
+    {
         *found.entry(pod(stored)).or_insert(true) &= is_ready(stored);
     }
     let found = found.into_iter();

@@ -52,8 +52,7 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 fn parse(revision: &ControllerRevision) -> TemplateRevision {
-    let containers = revision.data.as_ref();
-    let containers = containers.and_then(|it| it.0.pointer("/spec/template/spec/containers"));
+    let containers = revision.data.0.pointer("/spec/template/spec/containers");
     let mut containers = containers
         .and_then(|it| it.as_array())
         .into_iter()
@@ -61,7 +60,7 @@ fn parse(revision: &ControllerRevision) -> TemplateRevision {
     let server = containers.find(|it| it["name"] == CONTAINER);
     TemplateRevision {
         name: revision.name_any(),
-        number: revision.revision,
+        number: revision.revision.unwrap_or_default(),
         created: revision.creation_timestamp().map(|it| it.0),
         image: server.and_then(|it| it["image"].as_str()).map(clean),
     }

@@ -44,8 +44,7 @@ impl<C: Clock + 'static> Kube<C> {
         let mut jobs = jobs.map_or_else(|_| Vec::new(), |it| it.items);
         let own = Some(&self.reference.name);
         let namespace = &self.reference.namespace;
-        let of_timer =
-            |it: &CronJob| cluster_of(it.spec.as_ref()?.job_template.spec.as_ref()?, namespace);
+        let of_timer = |it: &CronJob| cluster_of(it.spec.job_template.spec.as_ref()?, namespace);
         let of_job = |it: &Job| cluster_of(it.spec.as_ref()?, namespace);
         let mut named = timers.iter().filter_map(of_timer);
         let other = named.next().or_else(|| jobs.iter().find_map(of_job));
@@ -74,12 +73,8 @@ impl<C: Clock + 'static> Kube<C> {
         let status = timer.status.clone().unwrap_or_default();
         Timer {
             name: timer.name_any(),
-            schedule: timer
-                .spec
-                .iter()
-                .map(|it| capped(&it.schedule, WIDTH))
-                .collect(),
-            is_suspended: timer.spec.iter().any(|it| it.suspend == Some(true)),
+            schedule: capped(&timer.spec.schedule, WIDTH),
+            is_suspended: timer.spec.suspend == Some(true),
             scheduled_at: status.last_schedule_time.map(|it| it.0),
             succeeded_at: status.last_successful_time.map(|it| it.0),
             warnings: self.warnings_about(&timer.uid().unwrap_or_default()).await,

@@ -70,7 +70,7 @@ pub(crate) fn image(set: &StatefulSet) -> Option<String> {
 
 /// The container `openbao` of the template.
 pub(crate) fn server(set: &StatefulSet) -> Option<&Container> {
-    let template = set.spec.as_ref()?.template.spec.as_ref()?;
+    let template = set.spec.template.spec.as_ref()?;
     let mut containers = template.containers.iter();
     containers.find(|container| container.name == CONTAINER)
 }
@@ -95,7 +95,7 @@ pub(crate) fn parse<'a>(
     }
     let missing = |field: &str| PortError::other(format!("statefulset {name} has no {field}"));
     let uid = set.uid().ok_or_else(|| missing("uid"))?;
-    let spec = set.spec.as_ref().ok_or_else(|| missing("spec"))?;
+    let spec = &set.spec;
     let replicas = spec
         .replicas
         .and_then(|count| u32::try_from(count).ok())
@@ -189,7 +189,7 @@ fn is_managed_by_baoctl(set: &StatefulSet) -> bool {
 }
 
 fn config_hash(set: &StatefulSet) -> Option<String> {
-    let template = set.spec.as_ref()?.template.metadata.as_ref()?;
+    let template = set.spec.template.metadata.as_ref()?;
     Some(sanitized(
         template.annotations.as_ref()?.get(CONFIG_HASH)?,
         LONGEST,
