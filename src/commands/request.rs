@@ -55,6 +55,8 @@ pub(super) struct Request {
     pub(super) until_no_return: Option<bool>,
     pub(super) change: ChangeArgs,
     pub(super) ends_pause: EndsPause,
+    /// The waived checks whose flag only stands for a doubt that the guide has asked about.
+    pub(super) accepted_doubts: Vec<CheckId>,
 
     pub(super) versions: VersionData,
 }
@@ -110,8 +112,13 @@ impl Request {
             trial,
             ..
         } = &self.change;
+        let mut given = trial::waivers(waivers, *trial);
+        given.retain(
+            |it| !matches!(it, Waiver::IgnoreCheck(id) if self.accepted_doubts.contains(id)),
+        );
         let intent = Intent {
-            waivers: trial::waivers(waivers, *trial),
+            waivers: given,
+            accepted_doubts: self.accepted_doubts.clone(),
             one_way_limit: waivers.one_way_limit(),
             order: self.order,
             snapshot: flags.snapshot.clone(),
@@ -228,6 +235,7 @@ fn of_upgrade(cli: &Cli, screen: Screen, upgrade: &UpgradeCommand) -> Request {
         },
         change,
         ends_pause: EndsPause::Any,
+        accepted_doubts: Vec::new(),
         versions: VersionData::default(),
     }
 }
@@ -250,6 +258,7 @@ fn of_resume(cli: &Cli, screen: Screen, typed: &ResumeArgs) -> Request {
         until_no_return: None,
         change: typed.change.clone(),
         ends_pause: EndsPause::Any,
+        accepted_doubts: Vec::new(),
         versions: VersionData::default(),
     }
 }

@@ -355,6 +355,7 @@ impl Shared {
         ];
         let typed = Typed::of_change(subcommand, &target, &change);
         Ok(Request {
+            accepted_doubts: Vec::new(),
             typed: goal_flags.into_iter().flatten().fold(typed, Typed::with),
             is_unattended: false,
             target,

@@ -147,7 +147,7 @@ impl<E: Environment> Guide<'_, E> {
             self.show(std::slice::from_ref(doubt));
             let consequence = "baoctl cannot show that this change is safe.";
             self.user.require(consequence, "Accept the risk?").await?;
-            self.accepted_doubts.push(doubt.waiver());
+            self.accepted_doubts.push(doubt.id);
         }
         Ok(())
     }

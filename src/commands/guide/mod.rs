@@ -81,7 +81,7 @@ struct Guide<'a, E> {
     /// The flags that the user typed, and those that the answers have added.
     typed: Typed,
     /// The waivers of the doubts that the user has accepted. They do not belong in a pipeline.
-    accepted_doubts: Vec<Waiver>,
+    accepted_doubts: Vec<CheckId>,
     token: Token,
     /// Whether a leader has told whether the token is an administrator's.
     has_checked_token: bool,
@@ -367,7 +367,11 @@ impl<E: Environment> Guide<'_, E> {
 
     /// The command that the answers so far amount to.
     fn command(&self) -> Command {
-        let doubts = self.accepted_doubts.iter();
+        let doubts = self
+            .accepted_doubts
+            .iter()
+            .copied()
+            .map(Waiver::IgnoreCheck);
         self.command_with(&doubts.fold(self.typed.clone(), Typed::with))
     }
 
@@ -385,7 +389,10 @@ impl<E: Environment> Guide<'_, E> {
         let mut cli = parsed(&self.command())?;
         cli.target.plugin.clone_from(&self.typed.plugin);
         cli.typed.plugin.clone_from(&self.typed.plugin);
-        Request::of(&cli, self.user.screen, self.versions)
+        Ok(Request {
+            accepted_doubts: self.accepted_doubts.clone(),
+            ..Request::of(&cli, self.user.screen, self.versions)?
+        })
     }
 
     async fn open(&self, token: Option<TokenOf<E>>) -> Result<SessionOf<E>, Error> {

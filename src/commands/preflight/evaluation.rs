@@ -1,6 +1,6 @@
 //! Observes the cluster and evaluates the preflight checks, retrying inconclusive ones.
 
-use std::{path::Path, time::Duration};
+use std::{borrow::Cow, path::Path, time::Duration};
 
 use super::{
     proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot, settings,
@@ -17,7 +17,7 @@ use crate::{
         facts::{data_version, downtime},
         preflight::{
             self, ExistingFile, Intent, Report, Restart, TrialUse, read_only::is_read_only, record,
-            trial,
+            trial, waivers::Declared,
         },
         run_choice::work::Run,
         safety::{irreversible, replacement},
@@ -31,7 +31,7 @@ use crate::{
             missing_flag::MissingFlag,
             waiver::Waiver,
         },
-        config::change::Aspect,
+        config::{change::Aspect, server_config::Server},
         fact::Fact,
         kubernetes::{probe::Target, replacement::Replacement, workload::Workload},
         observation::Observation,
@@ -39,7 +39,9 @@ use crate::{
         survey::Survey,
         trial::{Assignment, Proof, Reason},
     },
-    ports::{Clock, Freshness, PortError, Probes as _, of_requests, within},
+    ports::{
+        Clock, Freshness, Inspection, PortError, Probes as _, Workloads as _, of_requests, within,
+    },
 };
 
 /// How a command runs the checks.
@@ -84,9 +86,14 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
         &mut run.record,
     ))
     .await;
+    let servers = Box::pin(read_declared(session, reading, &options.intent)).await;
+    let declared = Declared {
+        servers: &servers,
+        pending_spec: session.kubernetes.kube.pending_spec(&[]).fields,
+    };
     let checks = Checks {
         session,
-        intent: record::apply_intent(run, options.intent, reading.facts(), &LocalFiles),
+        intent: record::apply_intent(run, options.intent, reading.facts(), &declared, &LocalFiles),
         proposal: options.proposal,
         reading,
         resumed: run.resumed,
@@ -98,6 +105,24 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
         checks,
         evaluation,
         trial,
+    }
+}
+
+/// The configuration of a chart cluster. It is read again only if waivers of an earlier run may depend on it.
+async fn read_declared<'a, T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    reading: &'a Reading,
+    intent: &Intent,
+) -> Cow<'a, [Server]> {
+    let observed = &reading.first.observed;
+    let follows_run = intent.first_run.is_some() || observed.recorded_run().is_some();
+    match observed.user_managed().zip(observed.voters.known()) {
+        Some((cluster, set)) if follows_run && reading.servers().is_empty() => {
+            let kube = session.ports().kube;
+            let read = kube.servers(cluster, set, Inspection::Objects);
+            read.await.unwrap_or_default().into()
+        }
+        _ => reading.servers().into(),
     }
 }
 

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use crate::{
     commands::connect::first_reads::PAUSE,
-    decide::{facts::pod_failure, preflight::only_unknown},
+    decide::{
+        facts::{leadership, pod_failure},
+        preflight::only_unknown,
+    },
     model::{
         check::{CheckId, Excuse, finding::Finding},
         explanation::Cause,
@@ -23,7 +26,7 @@ const REFUSED_LOGINS: u32 = 3;
 /// How many times longer to wait if a pod is starting.
 const STARTS: u32 = 3;
 
-/// How long a server may need to catch up once its pod has started.
+/// How long a server may need to catch up once its pod has started, and how long an election may take.
 const CATCH_UP: Duration = Duration::from_secs(15);
 
 pub(super) struct Retry<'a, C> {
@@ -88,7 +91,10 @@ impl<'a, C: Clock> Retry<'a, C> {
         {
             waited <= self.grown.1 + self.patience * STARTS
         } else {
-            only_unknown(findings) && !cannot_clear && waited <= self.patience
+            let may_be_election = waited <= CATCH_UP
+                && leadership::is_unknown(&survey.observed)
+                && stopping_check_ids(findings).any(|id| id == CheckId::RaftOneLeader);
+            (only_unknown(findings) || may_be_election) && !cannot_clear && waited <= self.patience
         };
         if again {
             tracing::info!("a pod is starting, or some checks could not be evaluated; retrying");

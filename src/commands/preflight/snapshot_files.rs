@@ -96,7 +96,16 @@ mod tests {
                 released_at: None,
             };
             let mut run = Run::new(Box::new(run.clone()), false);
-            apply_intent(&mut run, intent, facts, &LocalFiles);
+            apply_intent(
+                &mut run,
+                intent,
+                facts,
+                &crate::decide::preflight::waivers::Declared {
+                    servers: &[],
+                    pending_spec: [].into(),
+                },
+                &LocalFiles,
+            );
             assert!(run.record.snapshot.is_some());
             run.record.pending_snapshot().is_none()
         };

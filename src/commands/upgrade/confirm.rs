@@ -53,12 +53,12 @@ pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     }
     let given = input::consent(question, word.clone(), yes, look).await?;
     if given == Consent::Given && word.is_some() {
-        run.accept(Waiver::AcceptOneWay);
+        run.record.waivers.push(Waiver::AcceptOneWay);
     }
     Ok(given)
 }
 
-/// Asks the user to accept each doubt, and adds its waiver to the record, so that `resume` does not stop
+/// Asks the user to accept each doubt, and adds it to the record, so that `resume` does not stop
 /// for it. `--yes` does not answer this.
 pub(super) async fn ask_about_doubts<T: Transport, C: Clock + 'static>(
     request: &Request,
@@ -72,7 +72,7 @@ pub(super) async fn ask_about_doubts<T: Transport, C: Clock + 'static>(
         if input::consent(question, None, false, request.screen.err).await? != Consent::Given {
             return Ok(Consent::Declined);
         }
-        run.accept(doubt.waiver());
+        run.record.accepted_doubts.push(doubt.id);
     }
     Ok(Consent::Given)
 }

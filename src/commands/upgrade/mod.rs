@@ -13,7 +13,12 @@ mod prepare;
 mod refused;
 mod success;
 
-use std::{cell::Cell, pin::pin, rc::Rc, sync::Arc};
+use std::{
+    cell::{Cell, OnceCell},
+    pin::pin,
+    rc::Rc,
+    sync::Arc,
+};
 
 use futures::future::{Either, select};
 use tokio::sync::Notify;
@@ -178,6 +183,7 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
         begun: invocation.begun,
         verifier: Cell::new(invocation.verifier),
         refusal_code: Cell::new(ExitCode::PreflightFailed),
+        first_run: OnceCell::new(),
     };
     let trace = show.trace.clone();
     let work = Box::pin(async move {
@@ -223,6 +229,8 @@ struct Upgrade<'a, T, C> {
     verifier: Cell<Option<Verifier>>,
     /// The exit code of a failed check. The usual one says that no run is left halfway.
     refusal_code: Cell<ExitCode>,
+    /// The run that was checked first, for which the waivers were given.
+    first_run: OnceCell<Box<RunRecord>>,
 }
 
 /// What follows a run.

@@ -117,7 +117,8 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             _ if is_cure => return Ok(Next::Choose),
             RunEnd::Finished(run) => {
                 let done = format!("every server runs {}", run.target.version);
-                self.require_acceptance(&done, &run.waivers, show).await?;
+                self.require_acceptance(&done, &run.all_waivers(), show)
+                    .await?;
                 self.verify_after(Done::Applied(run), show).await?
             }
             RunEnd::Halfway => Next::Choose,

@@ -289,6 +289,19 @@ pub(crate) fn is_claimed(observed: &Observation) -> bool {
     claimants(observed).next().is_some()
 }
 
+/// Whether no server claims to lead, although a majority of the pods is Ready. An election may be in progress, or
+/// baoctl may not reach the leader.
+pub(crate) fn is_unknown(observed: &Observation) -> bool {
+    let has_majority = |set: &Workload| {
+        set.pods
+            .iter()
+            .filter(|it| it.ready && !it.terminating)
+            .count()
+            >= quorum(set.replicas as usize)
+    };
+    !is_claimed(observed) && observed.voters.known().is_none_or(has_majority)
+}
+
 /// The running server that a standby names as leader, if it does not respond and no other leads.
 pub(crate) fn stalled(observed: &Observation) -> Option<&Pod> {
     let answer = |pod: &Pod| observed.node(&pod.pod.name)?.leader.known();

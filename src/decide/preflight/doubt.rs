@@ -4,8 +4,14 @@
 
 use super::{Preflight, Subject};
 use crate::{
-    decide::facts::{cure, downtime, leadership},
-    model::check::finding::{Finding, Verdict, reported},
+    decide::{
+        facts::{cure, downtime, leadership},
+        safety::irreversible,
+    },
+    model::{
+        assessment::{Problem, ProblemId, Severity},
+        check::finding::{Finding, Verdict, reported},
+    },
 };
 
 /// Whether a cure replaces a pod that has served, and so may serve again if it is left alone.
@@ -14,14 +20,29 @@ pub(super) fn may_recover(preflight: &Preflight<'_>) -> bool {
     pods.any(|it| cure::has_served_on_other_template(it, &preflight.survey.observed))
 }
 
+/// Whether there is no leader, and waiting would not bring one.
+fn is_known_down(preflight: &Preflight<'_>) -> bool {
+    let observed = &preflight.survey.observed;
+    let is_cause = |it: &Problem| {
+        it.severity != Severity::Warning
+            && !matches!(
+                it.id,
+                ProblemId::NoLeader | ProblemId::NoEndpoint | ProblemId::Unavailable
+            )
+    };
+    !leadership::is_claimed(observed)
+        && (!leadership::is_unknown(observed)
+            || preflight.assessment.problems.iter().any(is_cause)
+            || irreversible::needs_new_leader(preflight.run, observed))
+}
+
 /// Whether the change undoes another one, or the cluster is already down and cannot recover without it.
 pub(super) fn is_recovery(preflight: &Preflight<'_>) -> bool {
     // A proposal has no revision yet that would show a revert, and it stops no pod.
     let gives_up_pod = may_recover(preflight)
         && !preflight.has_earlier_template()
         && !preflight.intent.subject.is_proposed();
-    let is_down =
-        !preflight.run.cures.is_empty() || !leadership::is_claimed(&preflight.survey.observed);
+    let is_down = preflight.run.is_cure() || is_known_down(preflight);
     preflight.run.abandoned.is_some()
         || matches!(&preflight.intent.subject, Subject::Manifests(set) if set.is_revert)
         || is_down && !gives_up_pod

@@ -1,10 +1,10 @@
 //! Applies the excuses and the waivers that the table gives a check.
 
-use super::{Preflight, cure, occasion, scaling::Scaling, version, without_raft};
+use super::{Preflight, Subject, cure, doubt, occasion, scaling::Scaling, version, without_raft};
 use crate::{
     decide::safety::irreversible,
     model::check::{
-        Excuse, Waivable,
+        CheckId, Excuse, Waivable,
         finding::{Finding, Verdict},
         remark::Remark,
     },
@@ -46,12 +46,19 @@ fn is_awaited(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     // If only the new version can lead, the run itself brings the leader back.
     let ends_outage = preflight.run.kind().replaces_pods()
         && irreversible::needs_new_leader(preflight.run, &preflight.survey.observed);
+    // A run repeats its checks once a server leads, but `preflight` would pass a change that it has not checked.
+    let hides_change = finding.id == CheckId::RaftOneLeader
+        && preflight.run.lacks_checks
+        && !matches!(preflight.intent.subject, Subject::Run)
+        && !doubt::is_recovery(preflight);
     finding.id.is_excused_by(excuse)
+        && !hides_change
         && (preflight.resuming || preflight.intent.take_over || ends_outage)
 }
 
 fn is_waived(preflight: &Preflight<'_>, finding: &Finding) -> bool {
-    if !preflight.waives(&finding.waiver()) {
+    let is_accepted = finding.is_doubt && preflight.run.accepts_doubt(finding.id);
+    if !is_accepted && !preflight.waives(&finding.waiver()) {
         return false;
     }
     let run = preflight.run;

@@ -6,10 +6,13 @@ use super::Subject;
 use crate::{
     decide::facts::limits::START_TIMEOUT,
     model::{
-        check::{one_way_limit::OneWayLimit, waiver::Waiver},
+        check::{CheckId, one_way_limit::OneWayLimit, waiver::Waiver},
         kubernetes::endpoint::Caller,
         names::ClusterRef,
-        run::intent::{OrderChoice, StepDownVia},
+        run::{
+            intent::{OrderChoice, StepDownVia},
+            record::RunRecord,
+        },
         trial::TrialMode,
         version_data::VersionData,
     },
@@ -23,6 +26,10 @@ pub(crate) struct Intent {
     pub(crate) subject: Subject,
     pub(crate) order: OrderChoice,
     pub(crate) waivers: Vec<Waiver>,
+    /// The doubts that a person has accepted before this command.
+    pub(crate) accepted_doubts: Vec<CheckId>,
+    /// The run that this command has checked first, if it has checked one. Its waivers were given for that.
+    pub(crate) first_run: Option<Box<RunRecord>>,
     pub(crate) one_way_limit: Option<OneWayLimit>,
     /// The file or the directory of `--snapshot`.
     pub(crate) snapshot: Option<PathBuf>,
@@ -76,6 +83,8 @@ impl Intent {
             subject: Subject::Run,
             order: OrderChoice::Auto,
             waivers: Vec::new(),
+            accepted_doubts: Vec::new(),
+            first_run: None,
             one_way_limit: None,
             snapshot: None,
             existing_file: ExistingFile::Refuse,

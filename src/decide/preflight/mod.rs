@@ -49,6 +49,7 @@ mod storage;
 mod token;
 pub(crate) mod trial;
 mod version;
+pub(crate) mod waivers;
 mod without_raft;
 mod workload;
 

@@ -4,7 +4,10 @@ use std::path::{Path, PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{ExistingFile, Intent};
+use super::{
+    ExistingFile, Intent,
+    waivers::{self, Declared},
+};
 use crate::{
     decide::{
         facts::{data_version, leadership, versions::consent},
@@ -39,11 +42,14 @@ pub(crate) fn apply_intent(
     run: &mut Run,
     mut intent: Intent,
     facts: Facts<'_>,
+    declared: &Declared<'_>,
     files: &impl SnapshotFiles,
 ) -> Intent {
     let record = &mut *run.record;
     let observed = facts.beginning.observed;
     facts.beginning.user.clone_into(&mut intent.user);
+    let stored = facts.beginning.cluster.run.known().and_then(Option::as_ref);
+    waivers::end_outdated(record, &mut intent, stored, declared);
     intent
         .waivers
         .extend(consent(&intent.versions, intent.one_way_limit, record));
@@ -99,8 +105,11 @@ pub(crate) fn mark_checked(
         // The first read counts, so that a commit between two reads is checked again.
         run.checked.config = ConfigVersion::of(compared.unwrap_or(survey.servers()));
         record.target.config_written_at = run.checked.config.written_at();
-        run.checked.was_down = !leadership::is_claimed(first);
     }
+    // A cure is chosen before the checks, so it excuses them even if its server has recovered since.
+    let had_leader = leadership::followed(&survey.observed).is_some()
+        && (!record.is_cure() || leadership::is_claimed(first));
+    record.lacks_checks &= !had_leader && record.abandoned.is_none();
     run.checked.servers = survey.servers().to_vec();
     run.checked.had_old_pod = record.kind().replaces_pods()
         && !run.resumed
@@ -137,6 +146,11 @@ fn apply_flags(
     for waiver in &intent.waivers {
         if !run.waivers.contains(waiver) {
             run.waivers.push(waiver.clone());
+        }
+    }
+    for id in &intent.accepted_doubts {
+        if !run.accepts_doubt(*id) {
+            run.accepted_doubts.push(*id);
         }
     }
     run.uses_step_down_job = intent.step_down == StepDownVia::Job;

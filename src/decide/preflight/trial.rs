@@ -8,10 +8,10 @@ use crate::{
         trial,
     },
     model::{
-        check::{CheckId, finding::Finding, waiver::Waiver},
+        check::{CheckId, finding::Finding},
         config::{
             change::Aspect,
-            server_config::{SHAMIR, Server, config_written_at},
+            server_config::{SHAMIR, Server},
             setting::SealSecret,
         },
         names::PodName,
@@ -33,7 +33,7 @@ pub(crate) fn assignment(
     let retries_seal = preflight.intent.is_unattended
         && !cure::lacking_secret(observed, preflight.survey.servers()).is_empty();
     let mode = match preflight.intent.trial_mode() {
-        TrialMode::IfNeeded if may_recover && !run.waivers.contains(&trial::waiver()) => {
+        TrialMode::IfNeeded if may_recover && !run.accepts_doubt(CheckId::TrialServer) => {
             TrialMode::Forced
         }
         mode => mode,
@@ -61,8 +61,8 @@ pub(crate) fn assignment(
     if proof != Proof::None {
         required_devices.clone_from(&devices.new);
     }
-    let is_waived = |id: CheckId| run.waivers.contains(&Waiver::IgnoreCheck(id));
-    if is_waived(CheckId::ConfigAudit) {
+
+    if run.accepts_doubt(CheckId::ConfigAudit) {
         required_devices.clear();
     }
     Ok(Assignment {
@@ -77,7 +77,7 @@ pub(crate) fn assignment(
         required_devices,
         leaves_shamir: seal::type_change(preflight).is_some_and(|it| it.0 == SHAMIR),
         tolerates_dead_mounts: mounts::is_waived(run),
-        tolerates_untested: is_waived(CheckId::ConfigUntested),
+        tolerates_untested: run.accepts_doubt(CheckId::ConfigUntested),
         proof,
     })
 }
@@ -87,9 +87,10 @@ fn serves_recorded_target(preflight: &Preflight<'_>) -> bool {
     let observed = &preflight.survey.observed;
     let target = &preflight.run.target;
     let serves = |it: &NodeView| it.is_unsealed() && it.version() == Some(&target.version);
-    observed
-        .recorded_run()
-        .is_some_and(|it| it.target == *target)
+    !preflight.run.lacks_checks
+        && observed
+            .recorded_run()
+            .is_some_and(|it| it.target == *target)
         && observed.nodes.values().any(serves)
 }
 
@@ -151,12 +152,7 @@ fn changes_setup_of_leader(preflight: &Preflight<'_>) -> bool {
 
 /// Whether the change has a part that a trial can fail with, and that no earlier command has checked.
 fn changes_setting(preflight: &Preflight<'_>) -> bool {
-    let stored = preflight.survey.observed.recorded_run();
-    let was_checked = preflight.resuming
-        && stored.is_some_and(|it| {
-            it.target.revision == preflight.run.target.revision
-                && it.target.config_written_at == config_written_at(preflight.survey.servers())
-        });
+    let was_checked = preflight.resuming && !preflight.run.lacks_checks;
     let mut changes = preflight
         .survey
         .replacements()

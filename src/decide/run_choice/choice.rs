@@ -1,14 +1,10 @@
 //! The result of choosing a run for a command.
 
 use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
-use crate::{
-    decide::facts::versions::is_one_way,
-    model::{
-        advice::next_step::NextStep,
-        check::waiver::Waiver,
-        run::{pause::PauseRequest, record::RunRecord},
-        version::Version,
-    },
+use crate::model::{
+    advice::next_step::NextStep,
+    run::{pause::PauseRequest, record::RunRecord},
+    version::Version,
 };
 
 /// What a command will do.
@@ -74,31 +70,6 @@ impl RunChoice {
             Ok(None) => Self::Nothing(why),
             Err(refusal) => Self::Nothing(format!("{why}; the pause stays: {}", refusal.message)),
         }
-    }
-
-    /// Drops the version-specific waivers if the run has a new target, because the user accepted
-    /// those risks for another version.
-    pub(super) fn with_waivers_that_apply(mut self, stored: Option<&RunRecord>) -> Self {
-        let (Self::Run { run, .. }, Some(stored)) = (&mut self, stored) else {
-            return self;
-        };
-        let to = &run.target.version;
-        let accepted = [&stored.from, &stored.target.version];
-        if !accepted.contains(&to) && stored.abandoned.as_ref() != Some(to) {
-            let is_irreversible = is_one_way(&run.from, to);
-            // An earlier patch release takes the same irreversible step.
-            let is_covered = stored.abandoned.is_none()
-                && *to < stored.target.version
-                && to.line() == stored.target.version.line();
-            run.waivers.retain(|waiver| match waiver {
-                Waiver::AcceptOneWay => is_covered,
-                Waiver::AllowNoSnapshot => is_covered || !is_irreversible,
-                // A check of a later release may also depend on the version.
-                Waiver::IgnoreCheck(id) => id.is_known() && !id.is_of_version(),
-                Waiver::AllowDowntime | Waiver::WaitForUnseal | Waiver::NoToken => true,
-            });
-        }
-        self
     }
 
     /// A run that is not stored yet.

@@ -50,9 +50,9 @@ pub(super) fn choose(aim: Aim<'_>, facts: Facts<'_>) -> Result<Option<Run>, Refu
     refuse_newer_candidate(&record, &pods, &beginning)?;
     if let Some(earlier) = earlier {
         record.id.clone_from(&earlier.id);
-        // The user has accepted the risks of that version only.
+        record.waivers.clone_from(&earlier.waivers);
+        record.accepted_doubts.clone_from(&earlier.accepted_doubts);
         if earlier.target.version == record.target.version {
-            record.waivers.clone_from(&earlier.waivers);
             record.snapshot.clone_from(&earlier.snapshot);
         }
         record.failed_mounts.clone_from(&earlier.failed_mounts);

@@ -110,7 +110,7 @@ pub(crate) fn choose_on_any_storage(
     };
     if cluster.platform() == Platform::Chart {
         chart::validate_request(goal, driver_change, stored, beginning)?;
-        return Ok(chart::choose_run(goal, stored, beginning)?.with_waivers_that_apply(stored));
+        return chart::choose_run(goal, stored, beginning);
     }
     match declared::stage(cluster, beginning.observed) {
         Some(_) if driver_change.takes_over() => {
@@ -196,5 +196,5 @@ fn choose_under_operator(
             _,
         ) => unfinished::choose_run(*driver_change, *end_pause, stored, beginning)?,
     };
-    Ok(choice.with_waivers_that_apply(stored))
+    Ok(choice)
 }

@@ -6,7 +6,6 @@ use super::{
     Beginning, Goal, Refusal, RunChoice, choose_on_any_storage, pause_to_end, policy::Policy,
 };
 use crate::model::{
-    check::waiver::Waiver,
     config::{checked_input::CheckedInput, pending_change::LabelChanges},
     evidence::Evidence,
     names::{PodName, PodRef},
@@ -144,11 +143,6 @@ impl Run {
         if self.record.snapshot.is_none() {
             self.record.snapshot = saved.cloned();
         }
-    }
-
-    /// Stores what the user has accepted at a prompt, so that `resume` does not ask again.
-    pub(crate) fn accept(&mut self, waiver: Waiver) {
-        self.record.waivers.push(waiver);
     }
 }
 

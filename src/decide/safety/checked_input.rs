@@ -12,6 +12,7 @@ use crate::{
             halt::{Halt, HaltReason},
             record::RunRecord,
         },
+        server::node::NodeView,
     },
 };
 
@@ -64,18 +65,17 @@ pub(crate) fn already_applied(
     })
 }
 
-/// Keeps a run from stopping a server that has recovered, with checks that had nothing to protect.
-pub(crate) fn has_recovered(
-    decision: &Decision,
-    world: &World<'_>,
-    checked: &CheckedInput,
-) -> Option<Halt> {
-    let has_recovered = matches!(decision, Decision::Act(Action::Release { .. }))
-        && checked.was_down
-        && world.history.released.is_empty()
-        && world.run.target.replicas <= 2
-        && world.run.abandoned.is_none()
-        && leadership::is_claimed(world.observed);
+/// Keeps a run from disturbing a cluster that has a leader again, until the checks that needed one have run.
+pub(crate) fn has_recovered(decision: &Decision, world: &World<'_>) -> Option<Halt> {
+    let observed = world.observed;
+    let disturbs = match decision {
+        Decision::Act(Action::Release { pod, .. }) => {
+            observed.node(&pod.name).is_some_and(NodeView::is_unsealed)
+        }
+        decision => matches!(decision, Decision::Act(Action::StepDown { .. })),
+    };
+    let has_recovered =
+        disturbs && world.run.lacks_checks && leadership::followed(observed).is_some();
     has_recovered.then(|| {
         Halt::new(
             HaltReason::TargetChanged,

@@ -82,7 +82,9 @@ pub(crate) fn reason(
     match mode {
         TrialMode::Unavailable => Err("a simulated cluster has no trial"),
         TrialMode::Forced => needed.or(Ok(Reason::Requested)),
-        TrialMode::IfNeeded if run.waivers.contains(&waiver()) => Err("you waived the trial"),
+        TrialMode::IfNeeded if run.accepts_doubt(CheckId::TrialServer) => {
+            Err("you waived the trial")
+        }
         TrialMode::IfNeeded => needed,
     }
 }

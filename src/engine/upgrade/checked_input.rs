@@ -26,7 +26,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let world = self.world(run_state, observed);
         let checked = &self.checked;
         let mut halt = checked_input::already_applied(&decision, &world, checked)
-            .or_else(|| checked_input::has_recovered(&decision, &world, checked));
+            .or_else(|| checked_input::has_recovered(&decision, &world));
         if halt.is_none() && checked_input::is_needed(&decision, &world) {
             let kube = self.ports.kube.without_deadline();
             let sources = &checked.config.0;

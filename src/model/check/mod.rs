@@ -61,10 +61,6 @@ macro_rules! checks {
 use checks;
 
 impl CheckId {
-    pub(crate) const fn is_known(self) -> bool {
-        !matches!(self, Self::Other(_))
-    }
-
     /// The part of the ID before the dot.
     pub(crate) fn category(self) -> &'static str {
         self.as_str().split('.').next().unwrap_or_default()

@@ -64,6 +64,4 @@ pub(crate) struct CheckedInput {
     pub(crate) servers: Vec<Server>,
     /// Whether the run had a pod to replace.
     pub(crate) had_old_pod: bool,
-    /// Whether a chart cluster had no leader, which excuses a trial and most doubts.
-    pub(crate) was_down: bool,
 }

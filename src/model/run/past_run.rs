@@ -181,7 +181,7 @@ impl PastRun {
         mut attempt: Attempt,
     ) -> Self {
         let flags = |run: &RunRecord| {
-            run.waivers
+            run.all_waivers()
                 .iter()
                 .map(ToString::to_string)
                 .collect::<Vec<_>>()

@@ -1,12 +1,14 @@
 //! The run record: the state that a resumed run needs and cannot read from the cluster.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::model::{
     advice::command::Command,
     blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
-    check::waiver::Waiver,
+    check::{CheckId, waiver::Waiver},
     cluster::Cluster,
     image,
     kubernetes::service::TrackedService,
@@ -63,6 +65,28 @@ pub struct RunRecord {
     /// The safety rules that the user explicitly waived.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waivers: Vec<Waiver>,
+    /// The checks whose doubt a person has accepted. Any other failure of such a check still stops the run.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Vec::is_empty"
+    )]
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub accepted_doubts: Vec<CheckId>,
+    /// The other fields of the OpenBaoCluster that had a pending change during the checks.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "Option::is_none"
+    )]
+    pub pending_spec: Option<BTreeSet<String>>,
+    /// Whether the target has yet to pass the checks that need a leader.
+    #[serde(
+        default,
+        deserialize_with = "lenient::or_default",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub lacks_checks: bool,
     /// The newest version that has been leader, or may have been. baoctl records a version before
     /// any step-down that could make it leader. Once this equals the target of an irreversible
     /// upgrade, baoctl treats the point of no return as passed.
@@ -173,6 +197,9 @@ impl RunRecord {
             snapshot_wanted: None,
             snapshot: None,
             waivers: Vec::new(),
+            accepted_doubts: Vec::new(),
+            pending_spec: None,
+            lacks_checks: false,
             newest_active: None,
             abandoned: None,
             superseded: None,
@@ -191,6 +218,22 @@ impl RunRecord {
             has_stopped_early: false,
             last_halt: None,
         }
+    }
+
+    /// The waivers, and those that stand for the accepted doubts.
+    pub(crate) fn all_waivers(&self) -> Vec<Waiver> {
+        let doubts = self
+            .accepted_doubts
+            .iter()
+            .copied()
+            .map(Waiver::IgnoreCheck);
+        let doubts = doubts.filter(|it| !self.waivers.contains(it));
+        self.waivers.iter().cloned().chain(doubts).collect()
+    }
+
+    /// Whether the run continues despite a doubt of this check.
+    pub(crate) fn accepts_doubt(&self, id: CheckId) -> bool {
+        self.accepted_doubts.contains(&id) || self.waivers.contains(&Waiver::IgnoreCheck(id))
     }
 
     pub(crate) const fn is_cure(&self) -> bool {
