@@ -27,6 +27,7 @@ use crate::{
         },
         cluster::Cluster,
         config::{seal_service::SealTest, server_config::Server},
+        explanation::Explanation,
         fact::Fact,
         kubernetes::{probe::Probe, workload::Pod},
         names::{PodName, Pool},
@@ -97,7 +98,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             Ok(pod) => pod.design().clone(),
             Err(error) => Design {
                 pod: trial::pod_name(kubernetes.kube.reference()),
-                obstacle: Some(Outcome::NotRun(error.to_string())),
+                obstacle: Some(Outcome::NotRun(error.into())),
                 ..Design::default()
             },
         };
@@ -187,7 +188,11 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             (Some(pod), Ok(transport)) => (pod, transport),
             (_, transport) => {
                 let why = transport.err().map_or_default(|it| it.to_string());
-                return self.design.obstacle.clone().unwrap_or(Outcome::NotRun(why));
+                return self
+                    .design
+                    .obstacle
+                    .clone()
+                    .unwrap_or(Outcome::NotRun(why.into()));
             }
         };
         let trial = Trial {
@@ -351,9 +356,9 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
                 };
             }
             Err(error) if self.assignment.proof != Proof::None => {
-                outcome = Outcome::NotRun(format!(
+                outcome = Outcome::NotRun(error.cause().because(format!(
                     "it cannot ask whether a node accepts the new pod ({error})"
-                ));
+                )));
             }
             // The warning of `workload.replacement` stands.
             Ok(None) | Err(_) => {}
@@ -458,16 +463,20 @@ struct RunningCluster<'a, T, C> {
 }
 
 impl<T: Transport, C: Clock + 'static> TrialSource for RunningCluster<'_, T, C> {
-    async fn skeleton(&self) -> Result<Skeleton, String> {
+    async fn skeleton(&self) -> Result<Skeleton, Explanation> {
         let leader = self.leader.clone()?;
         if self.access == LeaderAccess::None {
-            return Err("a snapshot could block the upgrade that is running".to_owned());
+            return Err("a snapshot could block the upgrade that is running".into());
         }
         let bar = Transfer::new(self.screen, "read for the trial", None);
         let progress = |bytes| bar.reached(bytes);
         let download = self.session.nodes.download_skeleton(leader, &progress);
         let skeleton = within(&self.session.kubernetes.clock, DOWNLOAD, download).await;
-        skeleton.map_err(|error| format!("no snapshot was taken: {error}"))
+        skeleton.map_err(|error| {
+            error
+                .cause()
+                .because(format!("no snapshot was taken: {error}"))
+        })
     }
 
     async fn leader_seal(&self) -> Witness {
@@ -511,8 +520,8 @@ impl<T: Transport, C: Clock + 'static> TrialSource for RunningCluster<'_, T, C> 
 pub(super) struct FromFile(pub(super) Result<Skeleton, String>);
 
 impl TrialSource for FromFile {
-    async fn skeleton(&self) -> Result<Skeleton, String> {
-        self.0.clone()
+    async fn skeleton(&self) -> Result<Skeleton, Explanation> {
+        Ok(self.0.clone()?)
     }
 
     async fn leader_seal(&self) -> Witness {

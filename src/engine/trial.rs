@@ -64,7 +64,7 @@ impl Subject {
     fn continues_after(self, stage: Stage) -> Result<(), Early> {
         if self == Self::Control(stage) {
             return Err(Early::Judged(Outcome::NotRun(
-                "the control has passed".to_owned(),
+                "the control has passed".into(),
             )));
         }
         Ok(())
@@ -100,15 +100,17 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         let outcome = match result {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(symptom)) => Box::pin(self.judge(symptom)).await,
-            Err(error) => Outcome::NotRun(error.to_string()),
+            Err(error) => Outcome::NotRun(error.into()),
         };
         match outcome {
             Outcome::NotRun(why)
-                if self.has_started.get() && self.assignment.proof == Proof::Image =>
+                if self.has_started.get()
+                    && self.assignment.proof == Proof::Image
+                    && !why.is_unanswered() =>
             {
                 Outcome::Started {
                     version: None,
-                    limit: Some(why),
+                    limit: Some(why.into()),
                 }
             }
             outcome => outcome,
@@ -247,7 +249,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
             return Err(Early::Judged(Outcome::Started { version, limit }));
         }
         if let Some(why) = &configured.unusable {
-            return Err(Early::Judged(Outcome::NotRun(why.clone())));
+            return Err(Early::Judged(Outcome::NotRun(why.clone().into())));
         }
         subject.continues_after(Stage::Parse)?;
         Box::pin(self.check_connections()).await?;
@@ -378,7 +380,9 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                     let line = EvidenceLine::log(Some(name), &error).to_string();
                     match &mut outcome {
                         _ if error.is_empty() => {}
-                        Outcome::NotRun(why) => *why = format!("{why}: {line}"),
+                        Outcome::NotRun(why) => {
+                            *why = why.cause().because(format!("{why}: {line}"))
+                        }
                         Outcome::Failed(symptom) => symptom.evidence.push(line),
                         Outcome::Passed(_) | Outcome::Started { .. } | Outcome::Outdated(_) => {}
                     }
@@ -493,7 +497,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         };
         match within(self.clock, STAGE, self.server.load(pod, &skeleton, root)).await {
             Err(error @ PortError::NoAnswer(_)) => return Err(error.into()),
-            Err(error) => return Ok(Data::NotLoaded(error.to_string())),
+            Err(error) => return Ok(Data::NotLoaded(error.into())),
             Ok(()) => {}
         }
         let is_done = async |it: &[String]| self.leads(pod, it).await;
@@ -503,7 +507,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
         let (loaded, dead) = log::mounts(&lines);
         if loaded == 0 {
             return Ok(Data::NotLoaded(
-                "baoctl finds no mount in this version's log".to_owned(),
+                "baoctl finds no mount in this version's log".into(),
             ));
         }
         let mut mounts = Mounts {

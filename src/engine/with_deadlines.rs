@@ -19,6 +19,7 @@ use crate::{
         },
         cluster::{Cluster, UpgradingReason},
         config::server_config::{SealStatus, Server},
+        explanation::Cause,
         fact::Fact,
         kubernetes::{
             budget::DisruptionBudget,
@@ -140,7 +141,12 @@ impl<P: Checkpoints, C: Clock> Checkpoints for WithDeadlines<'_, P, C> {
         within_or(self.clock, self.api, self.port.review(permissions), |why| {
             permissions
                 .iter()
-                .map(|permission| (permission.clone(), Fact::Unknown(why.as_str().into())))
+                .map(|permission| {
+                    (
+                        permission.clone(),
+                        Fact::Unknown(Cause::NoAnswer.because(why.clone())),
+                    )
+                })
                 .collect()
         })
         .await
@@ -303,7 +309,7 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
 
     async fn probe(&self, pod: &Pod) -> NodeView {
         let view = within_each_answer(self.clock, PROBE, Box::pin(self.port.probe(pod))).await;
-        view.unwrap_or_else(NodeView::unknown)
+        view.unwrap_or_else(|why| NodeView::unknown(Cause::NoAnswer.because(why)))
     }
 
     async fn snapshot(
@@ -325,7 +331,7 @@ impl<P: BaoNodes, C: Clock> BaoNodes for WithDeadlines<'_, P, C> {
 
     async fn certificate(&self, pod: &Pod, pods: &[PodName]) -> Fact<ServerCertificate> {
         within_or(self.clock, NODE, self.port.certificate(pod, pods), |why| {
-            Fact::Unknown(why.into())
+            Fact::Unknown(Cause::NoAnswer.because(why))
         })
         .await
     }

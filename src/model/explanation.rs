@@ -28,6 +28,8 @@ pub enum Cause {
     Status(u16),
     /// The store of the run record holds an unfinished repair or restore instead.
     UnfinishedRepair,
+    /// A request got no response in time, or its connection broke. That says nothing about the cluster.
+    NoAnswer,
     /// A request has failed in another way.
     Failed,
 }
@@ -54,6 +56,10 @@ impl Explanation {
     #[must_use]
     pub const fn cause(&self) -> Cause {
         self.cause
+    }
+
+    pub(crate) fn is_unanswered(&self) -> bool {
+        self.cause == Cause::NoAnswer
     }
 }
 

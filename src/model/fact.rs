@@ -35,6 +35,14 @@ impl<T> Fact<T> {
         }
     }
 
+    /// The explanation, if the value is unknown because its request got no response.
+    pub(crate) fn unanswered(&self) -> Option<&Explanation> {
+        match self {
+            Self::Unknown(why) if why.is_unanswered() => Some(why),
+            _ => None,
+        }
+    }
+
     /// The value, if it is known.
     pub fn known(&self) -> Option<&T> {
         match self {

@@ -7,6 +7,7 @@ use crate::model::{
     cluster::ImageFailurePolicy,
     config::{audit_device::AuditDevice, pending_spec::PendingSpec, server_config::Server},
     evidence::{Evidence, unread},
+    explanation::Explanation,
     fact::Fact,
     kubernetes::{claim::MountedClaim, kube_node::KubeNode, replacement::Replacement, room::Room},
     names::PodName,
@@ -80,8 +81,8 @@ pub struct Survey {
     pub(crate) cleanup: Option<Fact<Cleanup>>,
     /// The type of an external seal, and the lines about it in the leader's log.
     pub(crate) seal_log: Option<(String, Vec<String>)>,
-    /// The cluster's audit devices, if they are known and a stanza needs to be compared with them.
-    pub(crate) audit_table: Option<Vec<AuditDevice>>,
+    /// The cluster's audit devices, if a stanza needs to be compared with them.
+    pub(crate) audit_table: Fact<Vec<AuditDevice>>,
     /// The reviewer tokens that Kubernetes auth methods store. `None` if no server could be asked.
     pub(crate) reviewer_tokens: Option<Fact<Vec<ReviewerToken>>>,
     /// The version of the data, if the leader, a volume or a log shows it.
@@ -91,7 +92,7 @@ pub struct Survey {
     /// `None` if the run stops no pod.
     pub(crate) replacements: Option<Fact<Vec<Replacement>>>,
     /// A changed probe that a running server fails. It is requested only if no server is spare.
-    pub(crate) failed_probe: Option<String>,
+    pub(crate) failed_probe: Fact<Option<String>>,
 }
 
 impl Survey {
@@ -124,12 +125,12 @@ impl Survey {
             pending_spec: PendingSpec::default(),
             cleanup: None,
             seal_log: None,
-            audit_table: None,
+            audit_table: unread(),
             reviewer_tokens: None,
             data_version: None,
             snapshot_file: None,
             replacements: None,
-            failed_probe: None,
+            failed_probe: Fact::Known(None),
         }
     }
 
@@ -205,7 +206,7 @@ pub enum DryRun {
     /// The dry run could not be performed.
     Untried {
         /// The reason.
-        why: String,
+        why: Explanation,
     },
 }
 

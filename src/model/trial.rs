@@ -7,6 +7,7 @@ use crate::model::{
         change::{Aspect, Change},
         destination::Destination,
     },
+    explanation::Explanation,
     kubernetes::probe::Probe,
     names::{ClusterRef, PodName},
     survey::Permission,
@@ -103,6 +104,8 @@ pub(crate) struct Assignment {
     /// Whether the change adds auto-unseal. The new seal cannot open the cluster's keys yet.
     pub(crate) leaves_shamir: bool,
     pub(crate) proof: Proof,
+    /// Whether the change is a recovery, which no doubt stops.
+    pub(crate) is_recovery: bool,
 }
 
 /// What a trial must have shown. Otherwise, the command stops.
@@ -134,6 +137,7 @@ impl Assignment {
             tolerates_untested: false,
             leaves_shamir: false,
             proof: Proof::None,
+            is_recovery: false,
         }
     }
 }
@@ -277,7 +281,7 @@ pub(crate) enum Outcome {
     /// A real server would fail in the same way.
     Failed(Symptom),
     /// The trial says nothing about the change, for this reason.
-    NotRun(String),
+    NotRun(Explanation),
     /// This ConfigMap or Secret changed after the checks, so a real server would get something else.
     Outdated(String),
 }
@@ -329,7 +333,7 @@ pub(crate) enum Data {
     /// Only the unseal keys could open them.
     Shamir,
     /// They were not loaded, for this reason.
-    NotLoaded(String),
+    NotLoaded(Explanation),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -71,6 +71,8 @@ impl PortError {
     pub(crate) fn cause(&self) -> Cause {
         match self {
             Self::Forbidden(_) => Cause::Forbidden,
+            Self::TooManyRequests(_) => Cause::NoAnswer,
+            Self::NoAnswer(why) if why.cause() == Cause::Failed => Cause::NoAnswer,
             Self::NoAnswer(why) | Self::Other(why) => why.cause(),
             _ => Cause::Failed,
         }
@@ -111,8 +113,6 @@ pub fn dry_run_of(result: Result<(), PortError>) -> DryRun {
         Ok(()) => DryRun::Accepted,
         Err(PortError::Denied { policy, message }) => DryRun::Denied { policy, message },
         Err(PortError::Forbidden(message)) => DryRun::Forbidden { message },
-        Err(error) => DryRun::Untried {
-            why: error.to_string(),
-        },
+        Err(error) => DryRun::Untried { why: error.into() },
     }
 }

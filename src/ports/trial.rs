@@ -3,6 +3,7 @@
 use super::{PortError, repair::TemporaryRoot};
 use crate::model::{
     config::destination::Address,
+    explanation::Explanation,
     kubernetes::{
         probe::{Probe, ProbeRun},
         workload::Pod,
@@ -97,7 +98,7 @@ pub(crate) trait TrialServer {
 /// The cluster or the snapshot whose data a trial loads.
 pub(crate) trait TrialSource {
     /// Returns the skeleton, or why there is none.
-    async fn skeleton(&self) -> Result<Skeleton, String>;
+    async fn skeleton(&self) -> Result<Skeleton, Explanation>;
 
     /// Whether the leader can use its seal.
     async fn leader_seal(&self) -> Witness;

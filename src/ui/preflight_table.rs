@@ -187,7 +187,12 @@ pub fn without_repetition(result: &Document) -> Option<Document> {
         .filter(|(finding, _)| finding.verdict.stops())
         .map(|(finding, _)| finding.id.as_str())
         .collect();
-    if ids.is_empty() || run.exit_code != ExitCode::PreflightFailed {
+    if ids.is_empty()
+        || !matches!(
+            run.exit_code,
+            ExitCode::PreflightFailed | ExitCode::Unreachable
+        )
+    {
         return None;
     }
     let mut run = run.clone();

@@ -291,7 +291,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
     }
 
     /// Without a spare server, a new one would show a wrong probe too late, so ask the running ones.
-    async fn test_changed_probes(&self, run: &RunRecord, survey: &Survey) -> Option<String> {
+    async fn test_changed_probes(&self, run: &RunRecord, survey: &Survey) -> Fact<Option<String>> {
         let kubernetes = &self.session.kubernetes;
         let is_due = downtime::is_unavoidable(run) && !self.resumed;
         for it in survey
@@ -304,17 +304,16 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             if it.changes.iter().any(|it| it.aspect == Aspect::Server) {
                 probes.retain(|it| !matches!(&it.target, Target::Path(path) if path == "/" || path.starts_with("/ui")));
             }
-            let request = self
-                .session
-                .nodes
-                .failed_probe(survey.observed.pod(&it.pod)?, &probes);
-            if let Ok(Some(failure)) =
-                within(&kubernetes.clock, kubernetes.request_timeout, request).await
-            {
-                return Some(failure);
+            let Some(pod) = survey.observed.pod(&it.pod) else {
+                continue;
+            };
+            let request = self.session.nodes.failed_probe(pod, &probes);
+            match within(&kubernetes.clock, kubernetes.request_timeout, request).await {
+                Ok(None) => {}
+                result => return result.into(),
             }
         }
-        None
+        Fact::Known(None)
     }
 
     /// Returns a failure if the run could not create the file of its snapshot.
@@ -385,7 +384,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             cluster,
             rollout: self.rollout(run, workload, survey),
             has_spare: assignment.has_spare,
-            audit_table: table.as_deref(),
+            audit_table: table.known().map(Vec::as_slice),
             new_devices: Some(&assignment.new_devices),
         };
         let planned = Box::pin(Planned::new(

@@ -15,7 +15,7 @@ use crate::{
     decide::{facts::cure, run_choice::Beginning},
     engine,
     error::Error,
-    model::{cluster::Cluster, observation::Observation},
+    model::{cluster::Cluster, exit_code::ExitCode, observation::Observation},
     ports::{Clock, Freshness},
 };
 
@@ -43,11 +43,20 @@ impl FirstObservation {
         refuse_unknown_protocol(&session.cluster)?;
         let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
+        // The StatefulSet of a chart cluster declares the target, so no work can be chosen without it.
+        let unanswered = |it: &Observation| {
+            it.voters
+                .unanswered()
+                .filter(|_| session.cluster.chart.is_some())
+                .cloned()
+        };
         let observed = async {
             loop {
                 let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
                 let waited = clock.monotonic().saturating_sub(began);
-                let is_settled = observed.knows_the_template() && !cure::is_undecided(&observed);
+                let is_settled = unanswered(&observed).is_none()
+                    && observed.knows_the_template()
+                    && !cure::is_undecided(&observed);
                 if is_settled || waited + PAUSE > PATIENCE {
                     break observed;
                 }
@@ -59,6 +68,13 @@ impl FirstObservation {
         };
         let (observed, user) = futures::join!(observed, session.kubernetes.user());
         let user = user?;
+        if let Some(why) = unanswered(&observed) {
+            let message = format!(
+                "the StatefulSet of {} cannot be read: {why}",
+                session.cluster.reference
+            );
+            return Err(Error::new(ExitCode::Unreachable, message).hint("Run this command again"));
+        }
         let now = clock.wall();
         Ok(Self {
             cluster: observed.cluster.known().unwrap_or(&session.cluster).clone(),

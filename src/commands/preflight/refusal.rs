@@ -21,12 +21,21 @@ pub(crate) fn refusal(findings: &[Finding]) -> Option<Error> {
 }
 
 /// Like `refusal`, with the steps in `last` after the remedies.
-pub(crate) fn refusal_with(findings: &[Finding], last: Vec<NextStep>) -> Option<Error> {
+pub(crate) fn refusal_with(findings: &[Finding], mut last: Vec<NextStep>) -> Option<Error> {
     let causes = stopping_findings(findings);
     let ((first, blocked), others) = causes.split_first()?;
     let message = first.message_blocking(*blocked);
     let message = format!("preflight failed: {}: {message}", first.id);
-    let error = Error::new(ExitCode::PreflightFailed, message)
+    let code = if causes.iter().all(|it| it.0.is_unanswered) {
+        last.insert(
+            0,
+            NextStep::note("A request got no response in time. Run this command again"),
+        );
+        ExitCode::Unreachable
+    } else {
+        ExitCode::PreflightFailed
+    };
+    let error = Error::new(code, message)
         .steps(first.next_steps.clone())
         .needs(flags_for(findings));
     Some(add_other_failures(error, others, last))

@@ -5,7 +5,8 @@ use crate::{
     commands::connect::session::Session,
     decide::facts::{cluster_ids, server_log},
     model::{
-        config::audit_device::AuditDevice,
+        config::{audit_device::AuditDevice, server_config},
+        evidence::unread,
         fact::Fact,
         kubernetes::workload::Pod,
         observation::Observation,
@@ -58,12 +59,11 @@ fn leader_with_token(survey: &Survey) -> Option<&Pod> {
 pub(super) async fn audit_devices<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     survey: &Survey,
-) -> Option<Vec<AuditDevice>> {
-    session
-        .nodes
-        .audit_devices(leader_with_token(survey)?)
-        .await
-        .ok()
+) -> Fact<Vec<AuditDevice>> {
+    match leader_with_token(survey) {
+        Some(leader) => session.nodes.audit_devices(leader).await.into(),
+        None => unread(),
+    }
 }
 
 /// Reads the audit devices if the leader has not started with every stanza of the new pods. If the
@@ -71,23 +71,25 @@ pub(super) async fn audit_devices<T: Transport, C: Clock + 'static>(
 pub(super) async fn audit_devices_if_needed<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     survey: &Survey,
-) -> Option<Vec<AuditDevice>> {
-    let leader = cluster_ids::leader_for_token(&survey.observed).ok()?;
-    let server = survey
-        .servers()
-        .iter()
-        .find(|it| it.pod == leader.pod.name)?;
-    let running = &server.running.as_ref()?.audit;
-    server.next.audit.iter().find(|it| !running.contains(it))?;
-    if let Some(table) = audit_devices(session, survey).await {
-        return Some(table);
-    }
+) -> Fact<Vec<AuditDevice>> {
+    let has_new_stanza = |leader: &&Pod| {
+        server_config::find(survey.servers(), &leader.pod.name).is_some_and(|server| {
+            let running = server.running.as_ref();
+            running.is_some_and(|old| server.next.audit.iter().any(|it| !old.audit.contains(it)))
+        })
+    };
+    let leader = cluster_ids::leader_for_token(&survey.observed).ok();
+    let Some(leader) = leader.filter(has_new_stanza) else {
+        return unread();
+    };
+    let table = audit_devices(session, survey).await;
     let kube = session.ports().kube;
-    // The server logs this just before its devices, and only at the same level.
-    kube.log_lines(leader, server_log::SETUP).await.first()?;
-    Some(server_log::audit_devices(
-        &kube.log_lines(leader, server_log::AUDIT_BACKEND).await,
-    ))
+    // The server logs its setup just before its devices, and only at the same level.
+    if table.known().is_some() || kube.log_lines(leader, server_log::SETUP).await.is_empty() {
+        return table;
+    }
+    let lines = kube.log_lines(leader, server_log::AUDIT_BACKEND).await;
+    Fact::Known(server_log::audit_devices(&lines))
 }
 
 /// Finds the Kubernetes auth methods of the root namespace that store a reviewer token.

@@ -263,7 +263,12 @@ fn run_processes(
             .check_exit(matches!(ended, Ended::With(Ok(ExitCode::Ok))) && !scenario.hand_over);
         match ended {
             Ended::With(result)
-                if patient && again < REFUSALS && code_of(&result) == ExitCode::PreflightFailed =>
+                if patient
+                    && again < REFUSALS
+                    && matches!(
+                        code_of(&result),
+                        ExitCode::PreflightFailed | ExitCode::Unreachable
+                    ) =>
             {
                 again += 1;
                 type_again();

@@ -81,7 +81,7 @@ pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
         running.gap.as_ref()
     };
     let declared = gap.is_none().then_some(&running.audit);
-    let table = preflight.survey.audit_table.as_ref();
+    let table = preflight.survey.audit_table.known();
     let mut comparison = Comparison::default();
     for device in &server.next.audit {
         let path = &device.path;
@@ -169,7 +169,7 @@ fn of_stanzas(preflight: &Preflight<'_>) -> Finding {
         _ if !untried.is_empty() && !has_trial => report::untried_devices(&untried),
         Some(obstacle) => obstacle,
         None if new.is_empty() => Finding::pass(ID, "no audit device is added or changed"),
-        None if preflight.survey.audit_table.is_none()
+        None if preflight.survey.audit_table.known().is_none()
             && downtime::is_unavoidable(preflight.run) =>
         {
             let message = format!(

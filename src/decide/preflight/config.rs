@@ -68,14 +68,16 @@ pub(super) fn evaluate_pending(
 ///
 /// The verdict is only a warning if both of these hold:
 ///
-/// - baoctl lacks access to the configuration, or the run is a rollback.
+/// - baoctl lacks access to the configuration, the run is a rollback, or a request fails during a recovery.
 /// - The run needs no downtime.
 ///
 /// Without downtime, a wrong setting affects only one standby, because the run halts at the first
 /// new pod.
 fn cannot_verify(preflight: &Preflight<'_>, id: CheckId, what: &str, gap: &Gap) -> Finding {
     let message = format!("cannot verify {what}: {gap}");
-    let is_tolerated = matches!(gap, Gap::Inaccessible(_)) || preflight.run.abandoned.is_some();
+    let is_tolerated = matches!(gap, Gap::Inaccessible(_))
+        || matches!(gap, Gap::RequestFailed(_)) && doubt::is_recovery(preflight)
+        || preflight.run.abandoned.is_some();
     if is_tolerated && !downtime::is_unavoidable(preflight.run) {
         return Finding::warn(id, message).remedy(
             "Check the setting yourself. If it is wrong, the run halts at the first new pod",
@@ -91,7 +93,7 @@ pub(super) fn unverified(preflight: &Preflight<'_>, id: CheckId, what: &str, gap
 }
 
 /// The result of a check that a gap keeps from passing. It is `usual` unless the gap's cause is a syntax
-/// error, or a file that this user may not read.
+/// error, a failed request, or a file that this user may not read.
 pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> Finding {
     if syntax_error(preflight).is_some() {
         return match (gap, usual.verdict) {
@@ -101,6 +103,9 @@ pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> F
             },
             _ => usual,
         };
+    }
+    if matches!(gap, Gap::RequestFailed(_)) && !doubt::is_recovery(preflight) {
+        return Finding::unknown(usual.id, usual.message).into_doubt();
     }
     if matches!(gap, Gap::Inaccessible(_))
         && usual.verdict.stops()

@@ -6,7 +6,7 @@ use super::{
     config, disruption_budget, evaluate_fact, excuse, job_images, node_id, nodes, operator,
     ownership_marks, pending_spec, plugin_stanzas, plugins, problems::Problems, proposal, quota,
     raft, read_only, replacement, reviewer_token, scaling::Scaling, seal, services, storage, token,
-    trial, version, without_login, without_raft, workload,
+    trial, unanswered, version, without_login, without_raft, workload,
 };
 use crate::model::{
     blue_green::blue_green_run::BlueGreenRun,
@@ -42,6 +42,7 @@ pub(super) fn evaluate(preflight: &Preflight<'_>) -> Vec<Finding> {
     let problems = Problems::new(preflight);
     problems.enforce(preflight, &mut findings);
     without_raft::adapt(preflight, &mut findings);
+    unanswered::mark(preflight, &mut findings);
     blocked::link(preflight, &problems, &mut findings);
 
     let scaling = Scaling::of(preflight);

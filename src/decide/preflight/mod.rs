@@ -48,6 +48,7 @@ pub(super) mod services;
 mod storage;
 mod token;
 pub(crate) mod trial;
+mod unanswered;
 mod version;
 pub(crate) mod waivers;
 mod without_raft;

@@ -403,6 +403,11 @@ pub(super) fn standby_forwards(preflight: &Preflight<'_>) -> Finding {
             return Finding::unknown(ID, format!("no test write was made: {why}"));
         }
     }
+    let unanswered = (survey.forwards.iter())
+        .filter_map(|(pod, it)| Some((pod.to_string(), it.unanswered()?.to_string())));
+    if let Some(why) = per_pod::merged(unanswered) {
+        return no_response(preflight, ID, &why);
+    }
     let refused = survey
         .forwards
         .iter()

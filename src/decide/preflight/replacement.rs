@@ -23,7 +23,11 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         is_proposal: preflight.intent.subject.is_proposed(),
     };
     match (
-        &preflight.survey.failed_probe,
+        preflight
+            .survey
+            .failed_probe
+            .known()
+            .and_then(Option::as_ref),
         &preflight.survey.replacements,
     ) {
         (Some(failure), _) => Finding::fail(

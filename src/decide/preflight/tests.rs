@@ -325,9 +325,7 @@ fn unreadable_data_gives_an_unknown_verdict_that_stops_the_upgrade() {
             f.survey.permissions[0].1 = Fact::not_read("x");
         }),
         ("kube.admission", |f| {
-            f.survey.dry_runs[0].1 = DryRun::Untried {
-                why: "x".to_owned(),
-            };
+            f.survey.dry_runs[0].1 = DryRun::Untried { why: "x".into() };
         }),
         ("auth.login", |f| {
             f.survey.login = Fact::not_read("x");

@@ -79,6 +79,7 @@ pub(crate) fn assignment(
         tolerates_dead_mounts: mounts::is_waived(run),
         tolerates_untested: run.accepts_doubt(CheckId::ConfigUntested),
         proof,
+        is_recovery: doubt::is_recovery(preflight),
     })
 }
 

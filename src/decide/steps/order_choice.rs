@@ -97,7 +97,7 @@ fn leader_last_denied(survey: &Survey) -> Option<String> {
         match answer {
             DryRun::Accepted => None,
             DryRun::Denied { message, .. } | DryRun::Forbidden { message } => Some(message.clone()),
-            DryRun::Untried { why } => Some(why.clone()),
+            DryRun::Untried { why } => Some(why.to_string()),
         }
     })
 }
@@ -182,7 +182,7 @@ mod tests {
                 message: "the lock says no".to_owned(),
             },
             DryRun::Untried {
-                why: "the lock says no".to_owned(),
+                why: "the lock says no".into(),
             },
         ];
         for refusal in refusals {

@@ -179,10 +179,25 @@ fn unproven(outcome: &Outcome, assignment: &Assignment, steps: &[NextStep]) -> O
         assignment.reason,
         Reason::UnwatchedSeal | Reason::NextChange
     );
+    let is_unanswered = match outcome {
+        Outcome::NotRun(why)
+        | Outcome::Passed(Coverage {
+            data: Data::NotLoaded(why),
+            ..
+        }) => why.is_unanswered(),
+        _ => false,
+    };
     let what = match (outcome, assignment.proof) {
         // This is how the scheduler reports a drain, which ends without a commit.
         (Outcome::NotRun(why), _) if is_idle && why.contains("node(s) were unschedulable") => {
             return None;
+        }
+        (Outcome::NotRun(why), _) if is_unanswered && !assignment.is_recovery => {
+            let message = format!("the trial could not be completed: {why}");
+            return Some(Finding {
+                is_unanswered,
+                ..Finding::unknown(ID, message).into_doubt()
+            });
         }
         (_, Proof::None) => return None,
         (Outcome::NotRun(why), _) => format!("run: {why}"),
@@ -227,7 +242,10 @@ fn unproven(outcome: &Outcome, assignment: &Assignment, steps: &[NextStep]) -> O
             Command::new(Command::BAOCTL, "rbac --openbao-policy"),
         );
     }
-    Some(finding.into_doubt())
+    Some(Finding {
+        is_unanswered,
+        ..finding.into_doubt()
+    })
 }
 
 /// Refuses to stop a server that no node accepts, if none is spare.

@@ -102,7 +102,7 @@ fn the_same_tag_from_another_registry_is_untried_until_a_pod_comes_from_it() {
 
 #[test]
 fn a_trial_that_falls_short_of_its_proof_is_a_doubt() {
-    let not_run = Outcome::NotRun("a quota is full".to_owned());
+    let not_run = Outcome::NotRun("a quota is full".into());
     let started = Outcome::Started {
         version: None,
         limit: Some("its pod cannot reach the seal".to_owned()),
@@ -117,7 +117,7 @@ fn a_trial_that_falls_short_of_its_proof_is_a_doubt() {
         (Proof::Mounts, &passed(Data::Shamir), true),
         (
             Proof::Mounts,
-            &passed(Data::NotLoaded("no token".to_owned())),
+            &passed(Data::NotLoaded("no token".into())),
             true,
         ),
         (Proof::Mounts, &loaded, false),
@@ -419,8 +419,8 @@ fn a_trial_passes_only_for_what_it_has_tried() {
     let mut design = Design::default();
     let mut assignment = Assignment::new(Reason::FewVoters);
     let loaded = passed(Data::Loaded(Mounts::default()));
-    let not_loaded = passed(Data::NotLoaded("no token".to_owned()));
-    let not_run = Outcome::NotRun("quota".to_owned());
+    let not_loaded = passed(Data::NotLoaded("no token".into()));
+    let not_run = Outcome::NotRun("quota".into());
     let dead = passed(Data::Loaded(Mounts {
         dead: vec![DeadMount {
             path: "auth/corp/".to_owned(),
@@ -520,8 +520,8 @@ fn a_spare_server_does_not_excuse_a_seal_that_rejects_every_new_pod() {
 
 #[test]
 fn a_trial_that_lacks_its_proof_stops_the_command() {
-    let not_run = Outcome::NotRun("denied".to_owned());
-    let not_loaded = passed(Data::NotLoaded("no token".to_owned()));
+    let not_run = Outcome::NotRun("denied".into());
+    let not_loaded = passed(Data::NotLoaded("no token".into()));
     for (outcome, expected) in [
         (not_run, [Warn, Unknown, Unknown]),
         (not_loaded, [Warn, Warn, Unknown]),

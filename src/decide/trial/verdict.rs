@@ -13,6 +13,7 @@ use crate::{
     decide::facts::pod_failure::{self, Class},
     model::{
         config::change::Aspect,
+        explanation::Cause,
         kubernetes::workload::{ContainerState, Pod},
         trial::{
             Assignment, Control, Design, Outcome, Reason, Route, Stage, Symptom, Witness,
@@ -29,7 +30,7 @@ const POD_START: Duration = Duration::from_secs(300);
 const OUT_OF_MEMORY: &str = "it exceeds its memory limit";
 
 pub(crate) fn of_refused_pod(error: impl std::fmt::Display) -> Outcome {
-    Outcome::NotRun(format!("its pod cannot be created ({error})"))
+    Outcome::NotRun(format!("its pod cannot be created ({error})").into())
 }
 
 /// Judges a trial to which a quota has left less memory than a server gets.
@@ -38,7 +39,7 @@ pub(crate) fn with_less_memory(outcome: Outcome) -> Outcome {
         Outcome::Failed(it)
             if it.what.starts_with(OUT_OF_MEMORY) || it.what.starts_with(KILLED_FOR_MEMORY) =>
         {
-            Outcome::NotRun("a quota on limits.memory leaves too little for its pod".to_owned())
+            Outcome::NotRun("a quota on limits.memory leaves too little for its pod".into())
         }
         other => other,
     }
@@ -95,9 +96,9 @@ pub(crate) fn of_connection(
              may reach it"
         }
     };
-    Some(Outcome::NotRun(format!(
-        "its pod cannot reach {what}; {why}"
-    )))
+    Some(Outcome::NotRun(
+        format!("its pod cannot reach {what}; {why}").into(),
+    ))
 }
 
 /// What the leader's test of the seal shows about the trial's credentials. The leader can hold
@@ -113,9 +114,13 @@ pub(crate) fn credentials(leader: Witness, design: &Design) -> Witness {
 pub(crate) fn of_server(symptom: &Symptom, server: Witness, design: &Design) -> Option<Outcome> {
     let error = symptom.evidence.join(" ");
     if let Some(directory) = missing_directory(&error, design) {
-        return Some(Outcome::NotRun(format!(
-            "the server needs a file in {directory}, which only a real server's pod has ({error})"
-        )));
+        return Some(Outcome::NotRun(
+            format!(
+                "the server needs a file in {directory}, which only a real server's pod has \
+                 ({error})"
+            )
+            .into(),
+        ));
     }
     match lack::of(symptom) {
         // The last stage depends only on the cluster's data.
@@ -166,9 +171,12 @@ pub(crate) fn judge_shared_failure(
     if let Some(name) = design.omitted_supplier.as_ref()
         && error.contains("signed by unknown authority")
     {
-        return Outcome::NotRun(format!(
-            "it lacks container {name}, which can supply a CA, and fails {SHARED} ({error})"
-        ));
+        return Outcome::NotRun(
+            format!(
+                "it lacks container {name}, which can supply a CA, and fails {SHARED} ({error})"
+            )
+            .into(),
+        );
     }
     // Such a trial asks whether any server can restart, which a spare one does not change.
     let tries_restart = matches!(assignment.reason, Reason::Requested | Reason::UnwatchedSeal)
@@ -177,10 +185,13 @@ pub(crate) fn judge_shared_failure(
     let is_rejected =
         lack::of(&symptom) == Some(Lack::SealAccess) && difference(design, Route::Any).is_none();
     if assignment.has_spare && !tries_restart && !is_rejected || server == Witness::Has {
-        return Outcome::NotRun(format!(
-            "it fails {SHARED}, so the change is not the cause ({})",
-            symptom.evidence.join(" ")
-        ));
+        return Outcome::NotRun(
+            format!(
+                "it fails {SHARED}, so the change is not the cause ({})",
+                symptom.evidence.join(" ")
+            )
+            .into(),
+        );
     }
     symptom.what = format!("{} ({SHARED}, so any restart may fail)", symptom.what);
     Outcome::Failed(symptom)
@@ -199,9 +210,9 @@ pub(crate) fn of_silence(
     } else if has_external_seal {
         SILENT
     } else {
-        return Err(Outcome::NotRun(format!(
+        return Err(Outcome::NotRun(Cause::NoAnswer.because(format!(
             "the server made no progress for {seconds} s, and logged no error"
-        )));
+        ))));
     };
     Ok(Symptom {
         stage,
@@ -228,7 +239,6 @@ pub(crate) fn of_pod(
     failing: Duration,
     waited: Duration,
 ) -> Option<Outcome> {
-    let limit = |why: String| Some(Outcome::NotRun(why));
     if let Some((name, code)) = failed_init_container(pod) {
         let what = format!("init container {name} exits with code {code}");
         let is_incomplete = design
@@ -244,7 +254,7 @@ pub(crate) fn of_pod(
             .then_some("the pod has no claims or sidecars")
             .or_else(|| difference(design, route));
         return Some(match excuse {
-            Some(why) => Outcome::NotRun(format!("{what}, possibly because {why}")),
+            Some(why) => Outcome::NotRun(format!("{what}, possibly because {why}").into()),
             None => Outcome::Failed(Symptom {
                 stage: Stage::Pod,
                 what,
@@ -264,7 +274,7 @@ pub(crate) fn of_pod(
                 "StartError" | "ContainerCannotRun" if design.uses_shell => {
                     failed("its container cannot start", why)
                 }
-                _ => Outcome::NotRun(why),
+                _ => Outcome::NotRun(why.into()),
             });
         }
         (_, Some(why), _) => why.clone(),
@@ -280,13 +290,11 @@ pub(crate) fn of_pod(
         (.., Some((_, warning))) => warning.to_string(),
         _ => "it is still being created".to_owned(),
     };
-    let not_started = || limit(format!("its pod does not start ({message})"));
+    let not_started = |cause: Cause| {
+        Outcome::NotRun(cause.because(format!("its pod does not start ({message})")))
+    };
     let Some(class) = pod_failure::class(pod).filter(|_| failing >= RETRIED) else {
-        return if waited >= POD_START {
-            not_started()
-        } else {
-            None
-        };
+        return (waited >= POD_START).then(|| not_started(Cause::NoAnswer));
     };
     let has_new_image = other.map_or(!design.unchanged.image, |it| {
         design.alters(&Aspect::Container(it.name.clone()))
@@ -309,7 +317,7 @@ pub(crate) fn of_pod(
         {
             "no node matches its pod".to_owned()
         }
-        _ => return not_started(),
+        _ => return Some(not_started(Cause::Failed)),
     };
     Some(failed(what, message))
 }

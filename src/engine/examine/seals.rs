@@ -113,7 +113,7 @@ impl<K, B: Probes, C: Clock> Examiner<'_, K, B, C> {
         if let Some(leader) = leader {
             let read = self.nodes.namespace_seals(leader, &mut seals.found);
             let read = within(self.ports.clock, ALL_NAMESPACES, read).await;
-            seals.gap = read.err().map(|error| error.to_string());
+            seals.gap = read.err().map(Into::into);
         }
         seals
     }

@@ -283,10 +283,30 @@ async fn forwards<B: BaoNodes>(
         pod.pod != leader.pod && node.is_some_and(NodeView::is_unsealed)
     };
     join_all(pods.filter(answers).map(|pod| async move {
-        let forwarded = Box::pin(nodes.forward(pod, leader)).await;
+        let forwarded = Box::pin(forward(nodes, pod, leader)).await;
         (pod.pod.name.clone(), forwarded.into())
     }))
     .await
+}
+
+/// A write that gets no response is the standby's fault only if it repeats, and the standby answers other requests.
+async fn forward(nodes: &impl BaoNodes, standby: &Pod, leader: &Pod) -> Result<(), PortError> {
+    nodes.connect(standby).await;
+    let first = nodes.forward(standby, leader).await;
+    if !matches!(first, Err(PortError::NoAnswer(_))) {
+        return first;
+    }
+    nodes.connect(standby).await;
+    if !nodes.probe(standby).await.is_unsealed() {
+        return first;
+    }
+    nodes
+        .forward(standby, leader)
+        .await
+        .map_err(|error| match error {
+            PortError::NoAnswer(_) => PortError::other(error.to_string()),
+            error => error,
+        })
 }
 
 /// Whether an admission policy denies a dry-run write to the voters' StatefulSet. The operator's

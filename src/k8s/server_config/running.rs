@@ -9,8 +9,11 @@ use super::{
     sources::Sources,
 };
 use crate::{
-    k8s::{adapter::Kube, client::wire::MANAGER},
-    model::config::setting::ChartCopy,
+    k8s::{adapter::Kube, client::wire::MANAGER, workload::pods},
+    model::{
+        config::{server_config::Gap, setting::ChartCopy},
+        explanation::Cause,
+    },
     ports::{Clock, Inspection, PortError},
 };
 
@@ -37,6 +40,11 @@ fn status<'a>(server: &Launch<'a>) -> Option<&'a ContainerStatus> {
     containers
         .iter()
         .find(|it| it.name == server.container.name)
+}
+
+/// A request to any other pod, such as one on a lost node, can keep failing.
+fn is_serving(pod: &Pod) -> bool {
+    pods::parse_as(pod, 0).is_some_and(|it| it.ready && !it.terminating)
 }
 
 impl<C: Clock + 'static> Kube<C> {
@@ -81,6 +89,11 @@ impl<C: Clock + 'static> Kube<C> {
                 )
             });
             let has_failed = read.is_err() && !is_denied;
+            let may_succeed = status(server).is_some_and(|it| it.ready)
+                && server.pod.is_some_and(is_serving)
+                && read
+                    .as_ref()
+                    .is_err_and(|it| it.is_transient() && it.cause() != Cause::Invalid);
             let copy = read
                 .map_err(|error| format!("reading {CHART_COPY} through pods/exec failed: {error}"));
             let mut found = describe(server.started, Some(copy));
@@ -96,6 +109,10 @@ impl<C: Clock + 'static> Kube<C> {
                 found = describe(None, None);
             } else if found.needs_copy && has_failed {
                 found.config.copy = ChartCopy::Failed;
+                if may_succeed {
+                    found.config.gap =
+                        (found.config.gap).map(|it| Gap::RequestFailed(it.to_string()));
+                }
             } else if !found.needs_copy && describe(server.started, None).needs_copy {
                 found.config.copy = ChartCopy::Current;
             }

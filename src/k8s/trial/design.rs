@@ -311,16 +311,22 @@ impl<C: Clock + 'static> Kube<C> {
                 Err(_) if is_supplied => {}
                 // The trial could pass with contents that the manifests replace.
                 Err(_) => {
-                    return Some(Outcome::NotRun(format!(
-                        "it needs {source} as the manifests have it. Once that is applied, repeat \
-                         this command as a user who may read it"
-                    )));
+                    return Some(Outcome::NotRun(
+                        format!(
+                            "it needs {source} as the manifests have it. Once that is applied, \
+                             repeat this command as a user who may read it"
+                        )
+                        .into(),
+                    ));
                 }
                 _ => {
-                    return Some(Outcome::NotRun(format!(
-                        "it needs {source} as the manifests have it, and that is not known to be \
-                         applied"
-                    )));
+                    return Some(Outcome::NotRun(
+                        format!(
+                            "it needs {source} as the manifests have it, and that is not known to \
+                             be applied"
+                        )
+                        .into(),
+                    ));
                 }
             }
         }
@@ -404,7 +410,7 @@ impl Candidate<'_> {
 
 fn refuse_unverified(cluster: &Cluster, container: &Container, image: &str) -> Option<Outcome> {
     let is_unverified = cluster.spec.verifies_images && container.image.as_deref() != Some(image);
-    is_unverified.then(|| Outcome::NotRun(UNVERIFIED.to_owned()))
+    is_unverified.then(|| Outcome::NotRun(UNVERIFIED.into()))
 }
 
 /// The file audit devices without a stanza. Every server opens their files, and a skeleton omits them.

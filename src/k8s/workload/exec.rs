@@ -8,7 +8,8 @@ use tokio::io::AsyncReadExt as _;
 
 use crate::{
     k8s::{adapter::Kube, client::errors::port_error, names::CONTAINER},
-    ports::{Clock, PortError, within},
+    model::explanation::Cause,
+    ports::{Clock, PortError, within_each_answer},
 };
 
 /// The maximum output that is read. The longest expected output is a configuration file copied from
@@ -61,9 +62,13 @@ impl<C: Clock + 'static> Kube<C> {
                 return Ok(text);
             }
             let program = command.first().unwrap_or(&"the command");
-            Err(PortError::other(format!("{program} did not succeed")))
+            Err(PortError::Other(
+                Cause::Invalid.because(format!("{program} did not succeed")),
+            ))
         };
-        within(self.clock.as_ref(), timeout, run).await
+        // Opening the stream takes several round trips.
+        let answer = within_each_answer(self.clock.as_ref(), timeout, Box::pin(run)).await;
+        answer.map_err(PortError::no_answer)?
     }
 
     /// Sends the command as an ordinary request, whose response is the command's output.

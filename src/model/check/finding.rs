@@ -43,6 +43,13 @@ pub struct Finding {
     /// or may not take effect. It stops the command, unless a person accepts it or a flag waives it.
     #[serde(default, rename = "doubt", skip_serializing_if = "std::ops::Not::not")]
     pub is_doubt: bool,
+    /// Whether the check could not be evaluated because a request got no response, so that it may pass next time.
+    #[serde(
+        default,
+        rename = "unanswered",
+        skip_serializing_if = "std::ops::Not::not"
+    )]
+    pub is_unanswered: bool,
     /// What human output needs to know to shorten the finding.
     #[serde(
         default,
@@ -116,6 +123,7 @@ impl Finding {
             blocked_by: None,
             missing_flags: Vec::new(),
             is_doubt: false,
+            is_unanswered: false,
             remark: None,
         }
     }

@@ -1,6 +1,7 @@
 //! The auth methods and secrets engines that a cluster has mounted.
 
 use crate::model::config::server_config::Plugin;
+use crate::model::explanation::Explanation;
 
 /// The mounts of all namespaces that the token can read.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -72,7 +73,7 @@ pub(crate) struct NamespaceSeal {
 pub(crate) struct NamespaceSeals {
     pub(crate) found: Vec<NamespaceSeal>,
     /// The error that ended the search early, in which case `found` may be incomplete.
-    pub(crate) gap: Option<String>,
+    pub(crate) gap: Option<Explanation>,
 }
 
 impl NamespaceSeals {

@@ -137,7 +137,7 @@ fn a_forbidden_dry_run_fails_and_an_untried_one_is_unknown() {
         (
             |f| {
                 let untried = DryRun::Untried {
-                    why: "no pod".to_owned(),
+                    why: "no pod".into(),
                 };
                 f.survey.dry_runs.push((Action::Complete, untried));
             },
