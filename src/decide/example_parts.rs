@@ -134,6 +134,7 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
         resource_version: ResourceVersion("1".to_owned()),
         generation: 1,
         deleting: false,
+        created: None,
         spec: ClusterSpec {
             version: version.to_owned(),
             image: Some(image(version)),

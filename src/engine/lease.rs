@@ -114,7 +114,13 @@ impl Ownership {
                                     limit.as_secs()
                                 );
                                 events
-                                    .emit(clock.wall(), EventKind::Warning { message })
+                                    .emit(
+                                        clock.wall(),
+                                        EventKind::Warning {
+                                            message,
+                                            is_temporary: true,
+                                        },
+                                    )
                                     .await;
                             }
                             watched = Some((lease.clone(), since));

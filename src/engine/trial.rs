@@ -381,7 +381,7 @@ impl<P: TrialPod, S: TrialServer, D: TrialSource, C: Clock> Trial<'_, P, S, D, C
                     match &mut outcome {
                         _ if error.is_empty() => {}
                         Outcome::NotRun(why) => {
-                            *why = why.cause().because(format!("{why}: {line}"))
+                            *why = why.cause().because(format!("{why}: {line}"));
                         }
                         Outcome::Failed(symptom) => symptom.evidence.push(line),
                         Outcome::Passed(_) | Outcome::Started { .. } | Outcome::Outdated(_) => {}

@@ -248,6 +248,13 @@ pub enum EventKind {
     Warning {
         /// The text of the warning.
         message: String,
+        /// Whether the warning describes a state that has ended once the run has finished.
+        #[serde(
+            default,
+            rename = "temporary",
+            skip_serializing_if = "std::ops::Not::not"
+        )]
+        is_temporary: bool,
     },
     /// A rehearsal runs another baoctl command, as a user would.
     Typed {

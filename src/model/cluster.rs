@@ -35,6 +35,8 @@ pub struct Cluster {
     pub generation: i64,
     /// Whether the `OpenBaoCluster` has a deletionTimestamp. Always false for a Helm chart cluster.
     pub deleting: bool,
+    /// When the resource was created.
+    pub created: Option<Timestamp>,
     /// The desired state.
     pub spec: ClusterSpec,
     /// The reported state.

@@ -39,7 +39,7 @@ impl Audience {
                 .collect()
         };
         match (self, event) {
-            (_, EventKind::Warning { message }) if self.skips_warning(message) => None,
+            (_, EventKind::Warning { message, .. }) if self.skips_warning(message) => None,
             (Self::Rehearsal, EventKind::PreflightDone { findings }) => {
                 let findings = without(findings, &|it| {
                     it.verdict == Verdict::Warn
@@ -62,7 +62,7 @@ impl Audience {
                     .any(|it| !is_quiet(it) && remark::of(it, all).is_none());
                 has_news.then_some(Cow::Owned(EventKind::PreflightDone { findings }))
             }
-            (Self::Guided(known), EventKind::Warning { message })
+            (Self::Guided(known), EventKind::Warning { message, .. })
                 if known
                     .iter()
                     .any(|it| *message == format!("{}: {}", it.id, it.message)) =>

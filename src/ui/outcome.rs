@@ -155,7 +155,10 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
     } else if let (Some(cluster), Some(from), Some(to)) =
         (&result.cluster, &result.from, &result.to)
     {
-        let all = result.pods.len();
+        // A later commit can replace a pod again.
+        let all = (result.pods.iter().map(|it| &it.pod))
+            .collect::<BTreeSet<_>>()
+            .len();
         let pods = count(all as u64, "pod");
         let pods = match result.replaced.as_ref().map(BTreeSet::len) {
             Some(0) => format!("{pods} verified"),

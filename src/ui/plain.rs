@@ -192,7 +192,7 @@ impl<W: Write> Plain<W> {
             }
         }
         match &*news {
-            EventKind::Warning { message } => drop(self.warnings.insert(message.clone())),
+            EventKind::Warning { message, .. } => drop(self.warnings.insert(message.clone())),
             EventKind::PreflightDone { findings }
                 if self.audience == Audience::Rehearsal
                     && look.terminal

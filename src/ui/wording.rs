@@ -175,7 +175,7 @@ pub fn event(event: &EventKind, look: Look) -> Option<(Tone, String)> {
             let what = verification::describe(*phase, pod.as_ref());
             (Tone::Good, format!("{what} passed in {}", seconds(*ms)))
         }
-        EventKind::Warning { message } => (Tone::Notice, format!("warning: {message}")),
+        EventKind::Warning { message, .. } => (Tone::Notice, format!("warning: {message}")),
         EventKind::Typed { command } => (Tone::Strong, format!("command: {command}")),
         EventKind::FaultStruck {
             message, missed, ..

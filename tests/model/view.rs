@@ -548,6 +548,7 @@ pub(crate) fn cluster(replicas: u32) -> Cluster {
         resource_version: ResourceVersion("0".to_owned()),
         generation: 1,
         deleting: false,
+        created: None,
         spec: ClusterSpec {
             version: String::new(),
             image: None,

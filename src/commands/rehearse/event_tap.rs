@@ -67,7 +67,7 @@ impl OutputState {
         #[cfg(test)]
         match &event.event {
             EventKind::Planned { plan } => self.plan = Some((**plan).clone()),
-            EventKind::Warning { message } => self.warnings.push((event.at, message.clone())),
+            EventKind::Warning { message, .. } => self.warnings.push((event.at, message.clone())),
             _ => {}
         }
         let Some(screen) = &mut self.screen else {

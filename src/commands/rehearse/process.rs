@@ -84,7 +84,7 @@ pub(super) async fn process(
         // be the snapshot of a real cluster.
         words.push("--force".to_owned());
     }
-    invoke(world, scenario, number, words, screen, told, stop).await
+    Box::pin(invoke(world, scenario, number, words, screen, told, stop)).await
 }
 
 /// Runs a command line as the `number`-th process.

@@ -172,7 +172,9 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
     let runs = Box::pin(unattended::read(kubernetes));
     let (mut report, history, stopped, runs) = futures::join!(observation, history, operator, runs);
     report.assessment.notes.extend(stopped);
-    report.status.last_run = history.unwrap_or_default().into_last_run();
+    report.status.last_run = history
+        .unwrap_or_default()
+        .into_last_run(session.cluster.created);
     if let Some(runs) = runs {
         unattended::report(session, runs, &mut report);
     }

@@ -184,9 +184,9 @@ impl Trace {
             end = state
                 .engine_end
                 .take()
-                .filter(|it| it.exit_code == exit_code)
+                .filter(|it| it.exit_code == exit_code && end.causes.is_empty())
                 .unwrap_or(end);
-        } else if exit_code == ExitCode::PreflightFailed
+        } else if (exit_code == ExitCode::PreflightFailed || !end.causes.is_empty())
             && let Some(mut run) = state.expected.take()
         {
             run.id = None;

@@ -155,7 +155,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             let is_shown = shown.iter().any(|it| it.id == finding.id && warns(it));
             if warns(&finding) && (finding.is_doubt || !is_shown) {
                 let message = format!("{}: {}", finding.id, finding.message);
-                self.emit(EventKind::Warning { message }).await;
+                self.emit(EventKind::Warning {
+                    message,
+                    is_temporary: false,
+                })
+                .await;
                 show.result.findings.push(finding);
             } else if finding.id == CheckId::TrialServer && finding.verdict == Verdict::Pass {
                 show.result.findings.push(finding);

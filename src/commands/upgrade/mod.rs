@@ -189,28 +189,29 @@ pub(super) async fn execute<T: Transport, C: Clock + Clone + 'static>(
     let work = Box::pin(async move {
         let ended = Box::pin(upgrade.until_done(&mut show)).await;
         show.drain();
-        let exit_code = ended.as_ref().map_or_else(Exit::code, |()| ExitCode::Ok);
+        let has_result = !matches!(ended, Err(Exit::Error(_))) || show.result.run.is_some();
+        let exit_code = match ended.as_ref().map_or_else(Exit::code, |()| ExitCode::Ok) {
+            ExitCode::PreflightFailed if has_result => upgrade.refusal_code.get(),
+            code => code,
+        };
         show.trace.end(session.kubernetes.clock.wall(), exit_code);
-        let code = match ended {
-            Ok(()) => ExitCode::Ok,
-            Err(Exit::With(code)) => code,
+        match ended {
+            Ok(()) | Err(Exit::With(_)) => {}
             Err(Exit::Plan(document)) => return show.close_with(*document),
-            Err(Exit::Error(error)) if show.result.run.is_none() => return Err(error),
+            Err(Exit::Error(error)) if !has_result => return Err(error),
             // The result must still show the cure.
-            Err(Exit::Error(error)) => show.refuse(&error),
+            Err(Exit::Error(error)) => {
+                show.refuse(&error);
+            }
             Err(Exit::Stopped(why)) => {
                 show.result.message = Some(format!(
                     "{}: nothing was changed{}",
                     why.text(),
                     show.besides_replaced()
                 ));
-                why.exit_code()
             }
-        };
-        match code {
-            ExitCode::PreflightFailed => show.close(session, upgrade.refusal_code.get()),
-            code => show.close(session, code),
         }
+        show.close(session, exit_code)
     });
     trace
         .during(session, request.dry_run, session.leaving_no_token(work))

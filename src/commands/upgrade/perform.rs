@@ -208,7 +208,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             (show.result.halt, show.result.halted_at) = (None, None);
             show.result.advise(Vec::new());
             let message = format!("{}, so baoctl runs its checks again", halt.message);
-            self.emit(EventKind::Warning { message }).await;
+            self.emit(EventKind::Warning {
+                message,
+                is_temporary: false,
+            })
+            .await;
             return Ok(if outcome.begun {
                 RunEnd::Halfway
             } else {

@@ -120,7 +120,11 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
                 _ => {
                     if last.is_none_or(|(old, _)| old.description != work.description) {
                         let message = format!("waiting for the operator to {}", work.description);
-                        self.emit(EventKind::Warning { message }).await;
+                        self.emit(EventKind::Warning {
+                            message,
+                            is_temporary: true,
+                        })
+                        .await;
                     }
                     last = Some((work, clock.monotonic()));
                 }

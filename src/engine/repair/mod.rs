@@ -252,7 +252,7 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
         let acquire = async move { Ownership::acquire(&kube, self.clock, &events, holder).await };
         let forward = async {
             while let Some(event) = received.recv().await {
-                if let EventKind::Warning { message } = event.event {
+                if let EventKind::Warning { message, .. } = event.event {
                     self.notify(Event::Warning(message));
                 }
             }

@@ -45,6 +45,13 @@ impl Changes {
             let members = history.members.as_ref();
             self.no_return = point_of_no_return(observed, members, run, &mut events);
         }
+        // The pods of a StatefulSet that could not be read would later seem new.
+        let is_complete = observed.voters.known().is_some()
+            && observed.read_replicas.known().is_some()
+            && observed.other_colour.known().is_some();
+        if !is_complete {
+            return events;
+        }
         if let Some(before) = &self.before {
             for now in observed.workloads() {
                 // Match by name, because blue and green can swap places in the observation.
@@ -76,13 +83,6 @@ impl Changes {
 
     fn remember(&mut self, observed: &Observation, steps_down: Option<&PodName>) {
         let before = self.before.get_or_insert_default();
-        // Keep the previous state while the API server is unavailable.
-        let is_seen = observed.voters.known().is_some()
-            && observed.read_replicas.known().is_some()
-            && observed.other_colour.known().is_some();
-        if !is_seen {
-            return;
-        }
         // A server that was unsealed still counts as unsealed while it steps down or does not
         // respond. The exception is an unresponsive server that has restarted, so that its next
         // unsealing is reported.
@@ -337,7 +337,7 @@ mod tests {
         blind.observed.voters = Fact::not_read(away());
         blind.observed.read_replicas = Fact::not_read(away());
         blind.observed.other_colour = Fact::not_read(away());
-        for world in [&seen, &blind, &seen] {
+        for world in [&blind, &seen, &blind, &seen] {
             let events =
                 changes.observe(&world.observed, &world.run, false, &history, Duration::ZERO);
             assert_eq!(events, []);

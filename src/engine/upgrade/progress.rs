@@ -173,7 +173,11 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                            cannot write until those requests finish or the pod is restarted"
                 .to_owned();
             run_state.warnings.push(message.clone());
-            self.emit(EventKind::Warning { message }).await;
+            self.emit(EventKind::Warning {
+                message,
+                is_temporary: true,
+            })
+            .await;
         }
         if !slow {
             run_state.slow_step_down_told = false;
@@ -182,9 +186,27 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
 
     /// Emits a warning, unless this run has emitted the same one before.
     pub(super) async fn warn_once(&self, run_state: &mut RunState, message: String) {
+        self.emit_new_warning(run_state, message, false).await;
+    }
+
+    /// Like `warn_once`, for a state that the run cannot finish in.
+    pub(super) async fn warn_of_state(&self, run_state: &mut RunState, message: String) {
+        self.emit_new_warning(run_state, message, true).await;
+    }
+
+    async fn emit_new_warning(
+        &self,
+        run_state: &mut RunState,
+        message: String,
+        is_temporary: bool,
+    ) {
         if !run_state.warnings.contains(&message) {
             run_state.warnings.push(message.clone());
-            self.emit(EventKind::Warning { message }).await;
+            self.emit(EventKind::Warning {
+                message,
+                is_temporary,
+            })
+            .await;
         }
     }
 
@@ -215,7 +237,11 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         );
         run_state.old_again = Some(workload.update_revision.clone());
         run_state.warnings.push(message.clone());
-        self.emit(EventKind::Warning { message }).await;
+        self.emit(EventKind::Warning {
+            message,
+            is_temporary: false,
+        })
+        .await;
     }
 
     /// Warns that a server on the new version became leader while several voters still run the old
@@ -227,6 +253,10 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
              failure tolerance is lower than autopilot reports; baoctl upgrades them without delay"
         );
         run_state.warnings.push(message.clone());
-        self.emit(EventKind::Warning { message }).await;
+        self.emit(EventKind::Warning {
+            message,
+            is_temporary: true,
+        })
+        .await;
     }
 }

@@ -92,7 +92,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 .iter()
                 .any(|it| it.pod == *pod && matches!(it.scheduling, Scheduling::Rejected { .. }))
             {
-                self.warn_once(run_state, finding.message).await;
+                self.warn_of_state(run_state, finding.message).await;
             }
             return decision;
         }

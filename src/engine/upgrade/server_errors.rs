@@ -66,7 +66,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             if run_state.errors.is_new(pod, cause.what) {
                 let lines = server_log::quotable(&log, cause).join(" ");
                 let message = format!("{} logs that {}: {lines}", pod.pod.name, cause.what);
-                self.warn_once(run_state, message).await;
+                self.warn_of_state(run_state, message).await;
             }
         }
     }

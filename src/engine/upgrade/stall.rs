@@ -60,7 +60,11 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 }
                 let message = warning(&problem, self.complete);
 
-                self.emit(EventKind::Warning { message }).await;
+                self.emit(EventKind::Warning {
+                    message,
+                    is_temporary: true,
+                })
+                .await;
             }
         }
         true

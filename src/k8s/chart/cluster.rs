@@ -147,6 +147,7 @@ fn cluster_of(
         resource_version: ResourceVersion(known(set.resource_version(), "resourceVersion")?),
         generation: set.metadata.generation.unwrap_or_default(),
         deleting: false,
+        created: set.creation_timestamp().map(|it| it.0),
         spec: ClusterSpec {
             version: version(wanted.as_ref()).unwrap_or_else(|| "unknown".to_owned()),
             image: wanted.clone(),

@@ -59,6 +59,7 @@ pub(crate) fn parse(
         resource_version: ResourceVersion(known(&meta.resource_version, "resourceVersion")?),
         generation: meta.generation.unwrap_or_default(),
         deleting: meta.deletion_timestamp.is_some(),
+        created: meta.creation_timestamp.as_ref().map(|it| it.0),
         spec: spec_of(spec, object).ok_or_else(|| missing("spec.version"))?,
         status,
         run: annotation(RunRecord::ANNOTATION)

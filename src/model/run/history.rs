@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::past_run::PastRun;
@@ -36,8 +37,12 @@ impl History {
         history
     }
 
-    pub(crate) fn into_last_run(self) -> Option<PastRun> {
-        self.runs.into_iter().rfind(|it| it.id.is_some())
+    /// The Lease outlives a cluster, so this omits the runs from before the cluster was `created`.
+    pub(crate) fn into_last_run(self, created: Option<Timestamp>) -> Option<PastRun> {
+        let last = self.runs.into_iter().rfind(|it| it.id.is_some())?;
+        let attempt = last.attempts.last()?;
+        let active_at = attempt.end.as_ref().map_or(attempt.started_at, |it| it.at);
+        (Some(active_at) >= created).then_some(last)
     }
 }
 
@@ -109,7 +114,6 @@ fn shortened(mut run: PastRun) -> String {
 
 #[cfg(test)]
 mod tests {
-    use jiff::Timestamp;
 
     use super::*;
     use crate::model::{
@@ -182,8 +186,9 @@ mod tests {
             ),
             (21, 10, 20)
         );
+        assert_eq!(history.clone().into_last_run(Some(Timestamp::MAX)), None);
         assert_eq!(
-            history.into_last_run().and_then(|it| it.id).as_deref(),
+            history.into_last_run(None).and_then(|it| it.id).as_deref(),
             Some("19")
         );
 

@@ -82,6 +82,9 @@ pub struct UpgradeResult {
     /// The warnings that the command reported.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// Those of the warnings that end with the run.
+    #[serde(skip)]
+    temporary_warnings: Vec<String>,
     /// The reason and details of the halt, or null if the run did not halt.
     pub halt: Option<Halt>,
     /// The time when the run halted.
@@ -213,6 +216,7 @@ impl UpgradeResult {
             point_of_no_return: None,
             snapshot: None,
             warnings: Vec::new(),
+            temporary_warnings: Vec::new(),
             halt: None,
             halted_at: None,
             health: None,
@@ -324,9 +328,15 @@ impl UpgradeResult {
             }),
             EventKind::SnapshotVerified { snapshot } => self.snapshot = Some(snapshot.clone()),
             // The advice in the other lines is outdated once the run has ended.
-            EventKind::Warning { message } => self
-                .warnings
-                .extend(message.lines().next().map(str::to_owned)),
+            EventKind::Warning {
+                message,
+                is_temporary,
+            } => {
+                let line = message.lines().next().map(str::to_owned);
+                self.temporary_warnings
+                    .extend(line.clone().filter(|_| *is_temporary));
+                self.warnings.extend(line);
+            }
             EventKind::Halted { halt, health } => {
                 self.halt = Some(halt.clone());
                 self.halted_at = Some(event.at);
@@ -340,6 +350,8 @@ impl UpgradeResult {
                 self.health = Some(health.clone());
                 self.leader_moves = *leader_moves;
                 self.seconds = *seconds;
+                let ended = std::mem::take(&mut self.temporary_warnings);
+                self.warnings.retain(|it| !ended.contains(it));
             }
             _ => {}
         }
