@@ -7,10 +7,7 @@ use std::{
 };
 
 use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    batch::v1::Job,
-    core::v1::{Pod, PodTemplateSpec},
-    policy::v1::PodDisruptionBudget,
+    apps::v1::StatefulSet, batch::v1::Job, core::v1::Pod, policy::v1::PodDisruptionBudget,
 };
 use kube::{Api, Client, core::DynamicObject, runtime::watcher};
 
@@ -98,7 +95,7 @@ pub struct Kube<C> {
     /// The configuration file of each server container that was read, by pod UID and restart count.
     pub(super) config_copies: RefCell<BTreeMap<(String, i32), String>>,
     /// The template of each revision that was read. A revision never changes.
-    pub(super) revisions: RefCell<BTreeMap<String, Option<PodTemplateSpec>>>,
+    pub(super) revisions: RefCell<BTreeMap<String, Option<serde_json::Value>>>,
     pub(super) send_by: SendBy,
     pub(super) endpoints: OnceCell<Rc<Endpoints>>,
     /// The UID of the trial's pod, while it may exist.

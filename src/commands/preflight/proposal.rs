@@ -25,7 +25,7 @@ use crate::{
         kubernetes::workload::Workload, names::Pool, observation::Observation, survey::Survey,
         version::Version,
     },
-    ports::{Clock, Freshness, Inspection, of_requests, within},
+    ports::{Checkpoints as _, Clock, Freshness, Inspection, of_requests, within},
 };
 
 pub(crate) struct Proposal {
@@ -171,6 +171,10 @@ impl Proposal {
         // The comparison reports a read that keeps failing.
         if let Ok(Some(live)) = kubernetes.first_reads.read(&kubernetes.clock, live).await {
             Rc::make_mut(objects).merge(&live);
+        }
+        let server = || kubernetes.kube.server();
+        if let Ok((version, _)) = kubernetes.first_reads.read(&kubernetes.clock, server).await {
+            Rc::make_mut(objects).discard_unknown_fields(&version);
         }
         let read = pending::read_with_retries(kubernetes, observed, Comparing::Proposal(objects));
         let compared = Box::pin(read).await?;

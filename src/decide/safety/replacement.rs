@@ -295,6 +295,7 @@ mod tests {
         let all = [Replacement {
             pod: PodName::of("prod", 0),
             changes: Vec::new(),
+            is_tied_to_node: false,
             probes: Vec::new(),
             exceeded_quota: None,
             forbidden_root: None,

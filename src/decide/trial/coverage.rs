@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::model::{
     check::{CheckId, finding::Finding},
     config::{
-        change::{Aspect, Change},
+        change::{Aspect, Change, Code},
         destination::Purpose,
     },
     trial::{Design, Outcome, Witness},
@@ -33,9 +33,16 @@ pub(crate) fn finding<'a>(
     design: Option<&Design>,
 ) -> Finding {
     let trial = design.filter(|it| !matches!(it.obstacle, Some(Outcome::NotRun(_))));
+    let is_untested = |aspect: &Aspect| match aspect {
+        Aspect::Liveness | Aspect::Start | Aspect::Container(_, Code::Untried) => true,
+        Aspect::Container(name, Code::MayBeTried) => {
+            trial.is_some_and(|it| !it.init_containers.contains(name))
+        }
+        _ => false,
+    };
     let names = changes
         .into_iter()
-        .filter(|it| !has_spare && matches!(it.aspect, Aspect::Liveness | Aspect::Start))
+        .filter(|it| !has_spare && is_untested(&it.aspect))
         .map(|it| &it.name);
     let left_out = trial
         .iter()

@@ -300,7 +300,10 @@ fn a_change_that_neither_a_standby_nor_the_trial_has_is_a_doubt() {
     let cluster = example_parts::cluster("2.6.2", 1).reference;
     for (aspect, expected) in [
         (Aspect::Placement, [Pass, Pass, Pass]),
-        (Aspect::Container("chown".to_owned()), [Pass, Pass, Pass]),
+        (
+            Aspect::Container("chown".to_owned(), crate::model::config::change::Code::Same),
+            [Pass, Pass, Pass],
+        ),
         (Aspect::Liveness, [Pass, Fail, Warn]),
         (Aspect::Start, [Pass, Fail, Warn]),
     ] {

@@ -297,7 +297,8 @@ pub(crate) fn of_pod(
         return (waited >= POD_START).then(|| not_started(Cause::NoAnswer));
     };
     let has_new_image = other.map_or(!design.unchanged.image, |it| {
-        design.alters(&Aspect::Container(it.name.clone()))
+        (design.changes.iter())
+            .any(|change| matches!(&change.aspect, Aspect::Container(name, _) if *name == it.name))
     });
     let what = match class {
         // An image that cannot be pulled may be cached on the server's node.

@@ -412,7 +412,8 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             });
         }
         self.create_missing_claims(&object, pod, mode).await?;
-        let body = super::replacement::manifest::of(&object, &set.update_revision, pod);
+        let template = self.stored_template(&object).await?;
+        let body = super::replacement::manifest::of(&object, &template, &set.update_revision, pod);
         if self.as_operator {
             return self.create_then_label(pod, body, mode).await;
         }

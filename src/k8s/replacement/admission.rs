@@ -1,8 +1,8 @@
 //! Sends a replacement through admission, without creating it.
 
 use k8s_openapi::api::core::v1::{Pod, PodSpec, PodTemplateSpec};
-use kube::{ResourceExt as _, api::ObjectMeta};
-use serde_json::json;
+use kube::api::ObjectMeta;
+use serde_json::{Value, json};
 
 use super::Comparison;
 use crate::{
@@ -45,16 +45,18 @@ pub(super) fn as_template(pod: &Pod) -> PodTemplateSpec {
 
 impl<C: Clock + 'static> Kube<C> {
     pub(super) async fn dry_run(&self, compared: &Comparison) -> Result<DryRun, PortError> {
-        let (admission, admitted, quota_error) =
-            match self.admit(compared.pod_of(&compared.after)?).await? {
-                Answer::Accepted(pod) => (Admission::Accepted, Some(pod), None),
-                Answer::OverQuota(error) => (Admission::Accepted, None, Some(error)),
-                Answer::NotPermitted => (Admission::NotPermitted, None, None),
-                Answer::Refused(error) => {
-                    let running = Box::pin(self.control(compared)).await?;
-                    (Admission::Refused { error, running }, None, None)
-                }
-            };
+        let (admission, admitted, quota_error) = match self
+            .admit(compared.manifest(&compared.after, &compared.new_template))
+            .await?
+        {
+            Answer::Accepted(pod) => (Admission::Accepted, Some(pod), None),
+            Answer::OverQuota(error) => (Admission::Accepted, None, Some(error)),
+            Answer::NotPermitted => (Admission::NotPermitted, None, None),
+            Answer::Refused(error) => {
+                let running = Box::pin(self.control(compared)).await?;
+                (Admission::Refused { error, running }, None, None)
+            }
+        };
         Ok(DryRun {
             admission,
             admitted,
@@ -65,8 +67,8 @@ impl<C: Clock + 'static> Kube<C> {
     async fn control(&self, compared: &Comparison) -> Result<Running, PortError> {
         let mut copy = compared.before.clone();
         copy.spec.template = as_template(&compared.running);
-        let template = compared.pod_of(&compared.before)?;
-        let pod = compared.pod_of(&copy)?;
+        let template = compared.manifest(&compared.before, &compared.old_template);
+        let pod = compared.manifest(&copy, &Value::Null);
         Ok(
             match futures::try_join!(self.admit(template), self.admit(pod))? {
                 (Answer::Accepted(_) | Answer::OverQuota(_), _) => Running::TemplateAccepted,
@@ -76,14 +78,17 @@ impl<C: Clock + 'static> Kube<C> {
         )
     }
 
-    async fn admit(&self, mut pod: Pod) -> Result<Answer, PortError> {
+    async fn admit(&self, mut pod: Value) -> Result<Answer, PortError> {
         // Under the running pod's name, the API server would not return the admitted pod.
-        let real_name = pod.name_any();
+        let real_name = pod["metadata"]["name"]
+            .as_str()
+            .unwrap_or_default()
+            .to_owned();
         let name = format!("{real_name}-dry-run");
         let what = format!("pod {name}");
-        pod.metadata.name = Some(name.clone());
+        pod["metadata"]["name"] = json!(name);
         let path = format!("/api/v1/namespaces/{}/pods", self.reference.namespace);
-        let result = wire::create(&self.own, &what, &path, &json!(pod), WriteMode::DryRun).await;
+        let result = wire::create(&self.own, &what, &path, &pod, WriteMode::DryRun).await;
         let text = match result {
             Ok(pod) => return Ok(Answer::Accepted(pod)),
             Err(PortError::Denied {

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use k8s_openapi::api::core::v1::PodTemplateSpec;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
+
+use super::manifest::named;
 
 use crate::{
     k8s::{
@@ -13,10 +14,11 @@ use crate::{
     },
     model::{
         config::{
-            change::{Aspect, Change, Shown},
+            change::{Aspect, Change, Code, Shown},
             pending_change::DERIVED_LABELS,
             server_config::{Server, ServerConfig},
         },
+        image::repository,
         kubernetes::probe::Probe,
     },
 };
@@ -158,12 +160,13 @@ fn compare<'a>(
 
 /// The changes other than the server's image. `probes` are those of `new` that baoctl can check.
 pub(super) fn of_template(
-    old: &PodTemplateSpec,
+    old: &Value,
     baseline: Baseline,
-    new: &PodTemplateSpec,
+    new: &Value,
     probes: &[Probe],
 ) -> Vec<Change> {
-    let [old, new] = [old, new].map(|it| normalized("", &json!(it)));
+    let spec = &new["spec"];
+    let [old, new] = [old, new].map(|it| normalized("", it));
     let mut found = Vec::new();
     compare(Vec::new(), &old, &new, &mut found);
     found.retain(|(path, _, new)| {
@@ -183,7 +186,7 @@ pub(super) fn of_template(
             .unwrap_or(&path[1..]);
         Change {
             name: name(path),
-            aspect: aspect(path, old, new, probes),
+            aspect: aspect(path, old, new, spec, probes),
             from: shown(old),
             to: shown(new),
         }
@@ -203,10 +206,59 @@ fn name(mut path: &[&str]) -> String {
     capped(&words.join(" "), LONGEST)
 }
 
-/// `path` starts at the pod's spec, its metadata or the server's container.
-fn aspect(path: &[&str], old: &Value, new: &Value, probes: &[Probe]) -> Aspect {
+fn limit(amount: &Value) -> i64 {
+    amount.as_str().and_then(thousandths).unwrap_or(i64::MAX)
+}
+
+/// Whether an init container or a sidecar works as before, although this `field` of it has changed.
+fn keeps_code(field: &[&str], old: &Value, new: &Value, spec: &Value) -> bool {
+    match field {
+        // The trial starts the server's own image.
+        ["image"] => {
+            let [before, after] = [old, new].map(|it| it.as_str().map(repository));
+            before == after
+                && named(&spec["containers"], CONTAINER).is_some_and(|it| it["image"] == *new)
+        }
+        ["resources", "limits", "memory"] => limit(new) >= limit(old),
+        ["livenessProbe" | "readinessProbe" | "startupProbe"] => new.is_null(),
+        [
+            "imagePullPolicy"
+            | "ports"
+            | "resizePolicy"
+            | "resources"
+            | "terminationMessagePath"
+            | "terminationMessagePolicy",
+            ..,
+        ]
+        | ["lifecycle", "preStop"] => true,
+        _ => false,
+    }
+}
+
+/// Only an init container that shares a temporary directory with the server can supply one of its files.
+fn new_code(list: &str, name: &str, spec: &Value) -> Code {
+    let server = named(&spec["containers"], CONTAINER);
+    let init = named(&spec[list], name)
+        .filter(|it| list == "initContainers" && it["restartPolicy"].is_null());
+    let mut temporary = (spec["volumes"].as_array().into_iter().flatten())
+        .filter(|it| it["emptyDir"].is_object())
+        .filter_map(|it| it["name"].as_str());
+    let is_shared = |volume: &str| {
+        [server, init]
+            .iter()
+            .all(|it| it.is_some_and(|it| named(&it["volumeMounts"], volume).is_some()))
+    };
+    if temporary.any(is_shared) {
+        Code::MayBeTried
+    } else {
+        Code::Untried
+    }
+}
+
+/// `path` starts at the pod's spec, its metadata or the server's container. `spec` is that of the new pod.
+fn aspect(path: &[&str], old: &Value, new: &Value, spec: &Value, probes: &[Probe]) -> Aspect {
     let is_removed = new.is_null();
-    let limit = |it: &Value| it.as_str().and_then(thousandths).unwrap_or(i64::MAX);
+
     let selects_service = |name: &str| {
         let parts = [
             "PROXY",
@@ -231,7 +283,18 @@ fn aspect(path: &[&str], old: &Value, new: &Value, probes: &[Probe]) -> Aspect {
         ["containers" | "initContainers", _] if is_removed => Aspect::Server,
         // baoctl has written this container from the server's own settings.
         ["initContainers", _] if new["command"][2] == CREATES_DIRECTORY => Aspect::Inert,
-        ["containers" | "initContainers", name, ..] => Aspect::Container(capped(name, LONGEST)),
+        [
+            list @ ("containers" | "initContainers"),
+            name,
+            ref field @ ..,
+        ] => {
+            let code = if keeps_code(field, old, new, spec) {
+                Code::Same
+            } else {
+                new_code(list, name, spec)
+            };
+            Aspect::Container(capped(name, LONGEST), code)
+        }
         ["labels" | "serviceAccountName", ..] => Aspect::Identity,
         ["dnsConfig" | "dnsPolicy" | "envFrom" | "hostAliases", ..] => Aspect::Routing,
         ["env", name] if selects_service(name) => Aspect::Routing,

@@ -9,6 +9,7 @@ mod pending;
 mod probes;
 pub(super) mod quota;
 mod scheduling;
+pub(super) mod stored;
 
 #[cfg(test)]
 mod tests;
@@ -24,21 +25,24 @@ use kube::{
     ResourceExt as _,
     core::{Selector, SelectorExt as _},
 };
-use serde_json::from_value;
+use serde_json::{Value, from_value, json};
 
 use self::changes::Baseline;
 pub(crate) use self::pending::Comparing;
 use super::{
     adapter::Kube,
-    names::{CONTAINER, is_name},
-    server_config::RenderedObjects,
-    workload::quotas::{Amounts, requests},
+    names::CONTAINER,
+    server_config::{Generated, RenderedObjects},
+    workload::{
+        quotas::{Amounts, requests},
+        statefulsets,
+    },
 };
 use crate::{
     k8s::client::errors::clean,
     model::{
         config::{
-            change::Change,
+            change::{Aspect, Change, Code},
             checked_input::{Source, SourceVersion},
             pending_change::Difference,
             server_config::{self, Server},
@@ -78,6 +82,9 @@ pub(super) struct Comparison {
     /// If the pod's revision cannot be read, the template is the pod itself.
     pub(super) before: StatefulSet,
     after: StatefulSet,
+    /// The templates of both, with the fields that our types lack.
+    pub(super) old_template: Value,
+    new_template: Value,
     pub(super) changes: Vec<Change>,
     pub(super) probes: Vec<Probe>,
 }
@@ -117,11 +124,40 @@ fn if_permitted<T>(result: Result<T, PortError>) -> Result<Option<T>, PortError>
 
 impl Comparison {
     pub(super) fn is_unchanged(&self) -> bool {
-        self.changes.is_empty() && template(&self.before).spec == template(&self.after).spec
+        self.changes.is_empty() && self.old_template["spec"] == self.new_template["spec"]
     }
 
     pub(super) fn old_spec(&self) -> PodSpec {
         template(&self.before).spec.unwrap_or_default()
+    }
+
+    /// Whether the server's variables change what a command in its container does. Only its own words and the
+    /// settings of an OpenBao client can refer to them.
+    pub(super) fn affects_command(&self, words: &[String]) -> bool {
+        const OF_CLIENT: [&str; 8] = [
+            "ADDR",
+            "AGENT_ADDR",
+            "CACERT",
+            "CAPATH",
+            "CLIENT_CERT",
+            "CLIENT_KEY",
+            "SKIP_VERIFY",
+            "TLS_SERVER_NAME",
+        ];
+        let is_used = |name: &str| {
+            let setting = name.strip_prefix("BAO_").or(name.strip_prefix("VAULT_"));
+            setting.is_some_and(|it| OF_CLIENT.contains(&it))
+                || words.iter().any(|it| it.contains(name))
+        };
+        let [old, new] = [&self.before, &self.after].map(|set| {
+            let variables = statefulsets::server(set).and_then(|it| it.env.as_ref());
+            let used = variables
+                .into_iter()
+                .flatten()
+                .filter(|it| is_used(&it.name));
+            used.collect::<Vec<_>>()
+        });
+        old != new
     }
 
     /// Whether the server becomes a user to whom nothing gives the data's files, which only their owner can open.
@@ -173,9 +209,19 @@ impl Comparison {
     }
 
     /// The pod that `set` creates in place of the running one.
+    fn manifest(&self, set: &StatefulSet, stored: &Value) -> Value {
+        manifest::of(
+            set,
+            stored,
+            revision(&self.running),
+            &PodName(self.running.name_any()),
+        )
+    }
+
+    /// That pod, with the requests that the API server gives it.
     fn pod_of(&self, set: &StatefulSet) -> Result<Pod, PortError> {
-        let name = PodName(self.running.name_any());
-        let mut pod: Pod = from_value(manifest::of(set, revision(&self.running), &name))
+        let name = self.running.name_any();
+        let mut pod: Pod = from_value(self.manifest(set, &Value::Null))
             .map_err(|_| PortError::other(format!("cannot build the replacement of {name}")))?;
         // Kubernetes copies a limit to a missing request in pods, but not in templates.
         let spec = pod.spec.get_or_insert_default();
@@ -242,6 +288,7 @@ impl<C: Clock + 'static> Kube<C> {
                 } else {
                     None
                 },
+                is_tied_to_node: after.spec.as_ref().is_some_and(node_rules::names_one_node),
                 admission: dry_run.admission,
                 changes: compared.changes,
                 probes: compared.probes,
@@ -258,8 +305,9 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<Box<Comparison>, PortError> {
         let (old, baseline) = match Box::pin(self.template_of(live, running)).await? {
             Some(old) => (old, Baseline::Template),
-            None => (admission::as_template(running), Baseline::Pod),
+            None => (json!(admission::as_template(running)), Baseline::Pod),
         };
+        let new = Box::pin(self.next_template(live, rollout.proposed)).await?;
         let mut before = live.clone();
         let mut after = live.clone();
         if let Some(proposed) = rollout.proposed {
@@ -272,45 +320,41 @@ impl<C: Clock + 'static> Kube<C> {
         let name = PodName(running.name_any());
         let server = server_config::find(rollout.servers, &name);
         let probes = self.probes_of(server, spec);
-        let mut changes = changes::of_template(&old, baseline, &template(&after), &probes);
+        before.spec.template = stored::typed(&old);
+        let old = stored::whole(&before.spec.template, &old);
+        let new = stored::whole(&after.spec.template, &new);
+        let mut changes = changes::of_template(&old, baseline, &new, &probes);
+        // Users cannot change the operator's own programs.
+        for change in &mut changes {
+            if let (Generated::Operator, Aspect::Container(_, code)) =
+                (self.layout().config, &mut change.aspect)
+            {
+                *code = Code::Same;
+            }
+        }
         changes.extend(server.into_iter().flat_map(changes::of_config));
-        before.spec.template = old;
+
         Ok(Box::new(Comparison {
             running: Rc::clone(running),
             before,
             after,
+            old_template: old,
+            new_template: new,
             changes,
             probes,
         }))
     }
 
-    /// The template from which a pod was created, if that can be read.
-    async fn template_of(
+    /// The stored template from which the replacements come.
+    pub(super) async fn next_template(
         &self,
         live: &StatefulSet,
-        pod: &Pod,
-    ) -> Result<Option<PodTemplateSpec>, PortError> {
-        let name = revision(pod);
-        let is_live = live.status.as_ref().is_some_and(|it| {
-            it.observed_generation == live.metadata.generation
-                && it.update_revision.as_deref() == Some(name)
-        });
-        if let Some(known) = self.revisions.borrow().get(name) {
-            return Ok(known.clone());
+        proposed: Option<&RenderedObjects>,
+    ) -> Result<Value, PortError> {
+        match proposed {
+            Some(proposed) => Ok(proposed.template.clone()),
+            None => self.stored_template(live).await,
         }
-        let found = if is_live {
-            Some(template(live))
-        } else if is_name(name) {
-            let read = self.read_revision(name).await;
-            let data = if_permitted(read)?.flatten().map(|it| it.data);
-            data.and_then(|it| from_value(it.0.pointer("/spec/template")?.clone()).ok())
-        } else {
-            None
-        };
-        self.revisions
-            .borrow_mut()
-            .insert(name.to_owned(), found.clone());
-        Ok(found)
     }
 }
 

@@ -124,3 +124,32 @@ pub(super) fn confines(volume: &NodeSelector, node: &Node, pod: &PodSpec) -> boo
             || mismatch(pod, node, &|key| fixed.iter().any(|it| it.0 == key)).is_some()
     })
 }
+
+/// Whether a pod can run only on one node, which it selects by name.
+pub(super) fn names_one_node(spec: &PodSpec) -> bool {
+    let is_name = |key: &str| ["kubernetes.io/hostname", "metadata.name"].contains(&key);
+    let affinity = spec
+        .affinity
+        .as_ref()
+        .and_then(|it| it.node_affinity.as_ref());
+    let required = affinity.and_then(|it| {
+        it.required_during_scheduling_ignored_during_execution
+            .as_ref()
+    });
+    let by_affinity = required.is_some_and(|it| match &it.node_selector_terms[..] {
+        [term] => (term
+            .match_expressions
+            .iter()
+            .chain(&term.match_fields)
+            .flatten())
+        .any(|it| {
+            is_name(&it.key)
+                && it.operator == "In"
+                && it.values.as_ref().is_some_and(|it| it.len() == 1)
+        }),
+        _ => false,
+    });
+    by_affinity
+        || spec.node_name.is_some()
+        || spec.node_selector.iter().flatten().any(|it| is_name(it.0))
+}

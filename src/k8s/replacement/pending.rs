@@ -3,10 +3,7 @@
 use std::time::Duration;
 
 use jiff::Timestamp;
-use k8s_openapi::api::{
-    apps::v1::StatefulSet,
-    core::v1::{Pod, PodTemplateSpec},
-};
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use serde_json::{Value, json};
 
@@ -14,8 +11,8 @@ use super::{
     admission::as_template,
     changes::{self, Baseline},
     if_permitted,
-    manifest::REVISION,
-    template,
+    manifest::{REVISION, named},
+    stored, template,
 };
 use crate::{
     k8s::{
@@ -94,6 +91,11 @@ impl<C: Clock + 'static> Kube<C> {
             _ => Box::pin(self.changed_key(set, server)).await,
         });
         let keys = futures::future::join_all(keys).await;
+        let new = Box::pin(self.next_template(&live, comparing.proposed())).await?;
+        let new = stored::whole(
+            &template(comparing.proposed().map_or(&live, |it| &it.set)),
+            &new,
+        );
         let mut differences = Vec::new();
         let mut selectors = None;
         for (server, changed_key) in servers.iter().zip(keys) {
@@ -105,7 +107,8 @@ impl<C: Clock + 'static> Kube<C> {
                 uid: running.uid().unwrap_or_default(),
             };
             let old = Box::pin(self.template_of(&live, running)).await?;
-            let mut template = of_template(running, old, &live, comparing.proposed());
+            let mut template =
+                of_template(running, old, new.clone(), comparing.proposed().is_some());
             if let TemplateDifference::Labels(labels) = &template {
                 if selectors.is_none() {
                     selectors = Some(Box::pin(self.selectors()).await?);
@@ -249,31 +252,30 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-fn image(template: &PodTemplateSpec) -> Option<&String> {
-    let containers = &template.spec.as_ref()?.containers;
-    containers
-        .iter()
-        .find(|it| it.name == CONTAINER)?
-        .image
-        .as_ref()
+fn image(template: &Value) -> Option<&Value> {
+    named(&template["spec"]["containers"], CONTAINER)?.get("image")
 }
 
 /// `old` is the template of the pod's revision, if that can be read.
 fn of_template(
     pod: &Pod,
-    old: Option<PodTemplateSpec>,
-    live: &StatefulSet,
-    proposed: Option<&RenderedObjects>,
+    old: Option<Value>,
+    mut new: Value,
+    is_proposed: bool,
 ) -> TemplateDifference {
-    let mut new = template(proposed.map_or(live, |it| &it.set));
     let (mut old, baseline) = old.map_or_else(
-        || (as_template(pod), Baseline::Pod),
-        |it| (it, Baseline::Template),
+        || (json!(as_template(pod)), Baseline::Pod),
+        |it| (stored::whole(&stored::typed(&it), &it), Baseline::Template),
     );
     let mut labels = LabelChanges::new();
     for key in DERIVED_LABELS {
-        let [before, after] =
-            [&mut old, &mut new].map(|it| it.metadata.as_mut()?.labels.as_mut()?.remove(key));
+        let [before, after] = [&mut old, &mut new].map(|it| {
+            let value = it
+                .pointer_mut("/metadata/labels")?
+                .as_object_mut()?
+                .remove(key)?;
+            value.as_str().map(str::to_owned)
+        });
         labels.extend((before != after).then_some((key, after)));
     }
     let mut names = Vec::from_iter((image(&old) != image(&new)).then(|| "image".to_owned()));
@@ -283,8 +285,7 @@ fn of_template(
             .map(|it| it.name),
     );
     // The names omit defaults, which a proposal does not have yet, and the order of lists.
-    let is_same =
-        baseline == Baseline::Template && (old == new || proposed.is_some() && names.is_empty());
+    let is_same = baseline == Baseline::Template && (old == new || is_proposed && names.is_empty());
     if !is_same {
         names.extend(names.is_empty().then(|| "the pod template".to_owned()));
         TemplateDifference::Settings(names)

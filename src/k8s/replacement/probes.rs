@@ -8,7 +8,7 @@ use k8s_openapi::{
 };
 use kube::ResourceExt as _;
 
-use super::{admission::as_template, template};
+use super::{admission::as_template, stored, template};
 use crate::{
     k8s::{adapter::Kube, names::CONTAINER},
     model::{
@@ -51,7 +51,7 @@ impl<C: Clock + 'static> Kube<C> {
             if let Some(pod) = pods.iter().find(|it| it.name_any() == name.as_str()) {
                 let old = Box::pin(self.template_of(&live, pod)).await?;
                 let old = old
-                    .unwrap_or_else(|| as_template(pod))
+                    .map_or_else(|| as_template(pod), |it| stored::typed(&it))
                     .spec
                     .unwrap_or_default();
                 let requested = self.probes_of(server_config::find(servers, name), &new);

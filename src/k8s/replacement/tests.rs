@@ -47,10 +47,14 @@ fn node(spec: &Value) -> Node {
 }
 
 fn server_changes(old: Value, new: Value, baseline: Baseline) -> Vec<Change> {
+    let server = |mut it: Value| {
+        it["name"] = json!("openbao");
+        it
+    };
     changes::of_template(
-        &with_server(json!({}), old),
+        &json!({ "spec": { "containers": [server(old)] } }),
         baseline,
-        &with_server(json!({}), new),
+        &json!({ "spec": { "containers": [server(new)] } }),
         &[],
     )
 }
@@ -253,6 +257,8 @@ fn only_a_required_anti_affinity_that_selects_the_servers_excludes_their_nodes()
             before: typed(json!({})),
             after: typed(set),
             changes: Vec::new(),
+            old_template: Value::Null,
+            new_template: Value::Null,
             probes: Vec::new(),
         };
         assert_eq!(compared.repels_own_kind(), expected, "{kind} {app}");

@@ -77,6 +77,8 @@ impl Size {
 #[derive(Clone)]
 pub(crate) struct RenderedObjects {
     pub(in crate::k8s) set: StatefulSet,
+    /// The pod template as it was rendered, with the fields that our types lack.
+    pub(in crate::k8s) template: Value,
     pub(in crate::k8s) sources: BTreeMap<Source, BTreeMap<String, String>>,
     pub(crate) workload: Workload,
     /// The kind of an object that sends clients to the active Service.
@@ -131,8 +133,8 @@ impl Manifests {
         let of_kind = |kind: &'static str| self.objects.iter().filter(move |it| it["kind"] == kind);
         let local = |kind| of_kind(kind).filter(|it| namespace_of(it) == cluster.namespace);
         let mut sets = local("StatefulSet").filter(|it| name_of(it) == cluster.name);
-        let mut set: StatefulSet = match (sets.next(), sets.next()) {
-            (Some(set), None) => typed(set)?,
+        let (mut set, mut template): (StatefulSet, Value) = match (sets.next(), sets.next()) {
+            (Some(set), None) => (typed(set)?, set["spec"]["template"].clone()),
             (Some(_), Some(_)) => return Err(format!("it has StatefulSet {cluster} twice")),
             (None, _) => {
                 let others = of_kind("StatefulSet")
@@ -152,6 +154,7 @@ impl Manifests {
                 "StatefulSet {cluster} has no container openbao with a valid image"
             ));
         }
+        as_applied(&mut template, false);
         let mut sources = BTreeMap::new();
         let spec = serde_json::to_string(&set.spec).unwrap_or_default();
         for object in local("ConfigMap").chain(local("Secret")) {
@@ -177,6 +180,7 @@ impl Manifests {
                 .into_iter()
                 .find(|kind| local(kind).any(|it| it["spec"].to_string().contains(&active))),
             set,
+            template,
             sources,
             workload,
         }))
@@ -187,6 +191,20 @@ impl RenderedObjects {
     /// Adds the parts of the `live` template that applying the manifests would not remove.
     pub(crate) fn merge(&mut self, live: &StatefulSet) {
         super::foreign_fields::keep(live, &mut self.set);
+    }
+
+    /// Discards the fields that our types lack, unless an API server of this `major.minor` version can have more.
+    /// It would discard them too, because they are misspelled or misplaced.
+    pub(crate) fn discard_unknown_fields(&mut self, server_version: &str) {
+        /// The version that Cargo.toml selects.
+        const MINOR_OF_TYPES: u32 = 37;
+        let minor = server_version.split(|it: char| !it.is_ascii_digit()).nth(1);
+        if minor
+            .and_then(|it| it.parse::<u32>().ok())
+            .is_some_and(|it| it <= MINOR_OF_TYPES)
+        {
+            self.template = Value::Null;
+        }
     }
 
     pub(crate) fn has_init_container(&self) -> bool {

@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::{
     KubeTrial, Launcher, Variant,
     labels::{self, Labels},
-    manifest::{Placement, Requests, Selection},
+    manifest::{Paths, Placement, Requests, Selection},
     memory, network, probes,
     volumes::RealVolumes,
 };
@@ -35,7 +35,7 @@ use crate::{
             server_config::{Server, ServerConfig},
             setting::Digest,
         },
-        kubernetes::probe::Probe,
+        kubernetes::probe::{Probe, Target},
         names::{PodName, Pool},
         trial::{self, Control, Design, Outcome, Unchanged},
     },
@@ -118,8 +118,9 @@ impl<C: Clock + 'static> Kube<C> {
         let inputs = self
             .config_inputs(cluster, &name, container, &volumes, proposed)
             .await?;
-        let files = needed_files(&server.next, &inputs);
-        let selection = Selection::new(template, &volumes, &files).ok_or_else(missing)?;
+        let paths = needed_paths(&server.next, &inputs, candidate.audit_table);
+        let stored = Box::pin(self.next_template(&current, proposed)).await?;
+        let selection = Selection::new(template, &stored, &volumes, &paths).ok_or_else(missing)?;
         let image = rollout
             .image
             .or(container.image.as_deref())
@@ -158,7 +159,14 @@ impl<C: Clock + 'static> Kube<C> {
                 let untested = Box::pin(memory::untested_limit(self, &name, container)).await;
                 design.untried_changes.extend(untested);
             }
-            control = Box::pin(self.control_of(cluster, &compared, &placement, server)).await;
+            control = Box::pin(self.control_of(
+                cluster,
+                &compared,
+                &placement,
+                server,
+                candidate.audit_table,
+            ))
+            .await;
             let volumes = RealVolumes {
                 kube: self,
                 selection: &selection,
@@ -193,13 +201,17 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
-    /// The probes that the running server passes. They say nothing about other listeners.
+    /// The probes that the running server passes. They say nothing about other listeners or variables.
     fn working_probes(&self, compared: &Comparison, server: &Server) -> Vec<Probe> {
         match &server.running {
             Some(it) if !it.is_partial() && it.api_listeners != server.next.api_listeners => {
                 Vec::new()
             }
-            _ => self.probes_of(Some(server), &compared.old_spec()),
+            _ => {
+                let mut probes = self.probes_of(Some(server), &compared.old_spec());
+                probes.retain(|it| !matches!(&it.target, Target::Command(words) if compared.affects_command(words)));
+                probes
+            }
         }
     }
 
@@ -226,6 +238,7 @@ impl<C: Clock + 'static> Kube<C> {
         compared: &Comparison,
         placement: &Placement<'_>,
         server: &Server,
+        audit_table: Option<&[AuditDevice]>,
     ) -> Option<(Control, Variant)> {
         let set = &compared.before;
         let config = server.running.as_ref()?;
@@ -250,8 +263,12 @@ impl<C: Clock + 'static> Kube<C> {
             it if compared.is_unchanged() => (Control::Identical, it),
             it => (Control::Exact, it),
         };
-        let selection =
-            Selection::new(&set.spec.template, &volumes, &needed_files(config, &inputs))?;
+        let selection = Selection::new(
+            &set.spec.template,
+            &compared.old_template,
+            &volumes,
+            &needed_paths(config, &inputs, audit_table),
+        )?;
         Some((
             kind,
             self.variant(
@@ -432,17 +449,30 @@ fn api_devices(server: &Server, table: Option<&[AuditDevice]>) -> Option<Vec<Aud
     )
 }
 
-/// The files that the server reads from its pod.
-fn needed_files(config: &ServerConfig, inputs: &[ConfigInput]) -> Vec<String> {
-    let mut files = config.files.clone();
-    files.extend(config.plugin_settings.directory.clone());
-    files.extend(
-        inputs
-            .iter()
-            .filter(|it| it.files.is_none())
-            .map(|it| it.path.clone()),
-    );
-    files
+fn needed_paths(
+    config: &ServerConfig,
+    inputs: &[ConfigInput],
+    audit_table: Option<&[AuditDevice]>,
+) -> Paths {
+    let plugins = config.plugin_settings.directory.clone();
+    let unread = inputs
+        .iter()
+        .filter(|it| it.files.is_none())
+        .map(|it| it.path.clone());
+    let read: Vec<String> = (config
+        .files
+        .iter()
+        .cloned()
+        .chain(plugins.clone())
+        .chain(unread))
+    .collect();
+    let devices = config.audit.iter().chain(audit_table.unwrap_or_default());
+    let files = read.iter().chain(devices.filter_map(|it| it.file.as_ref()));
+    let parents = files.filter_map(|it| Some(it.rsplit_once('/')?.0.to_owned()));
+    Paths {
+        directories: parents.chain(plugins).collect(),
+        read,
+    }
 }
 
 /// Collects the ConfigMaps and Secrets that a part of a pod's spec refers to.

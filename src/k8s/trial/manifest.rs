@@ -1,12 +1,16 @@
 //! Builds the trial's pod from a pod template. Every field is copied by an allowlist, so the pod has
 //! no claim, hook, probe or port, and none of the labels that select a server. Its sidecars run no code.
 
-use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec, Volume};
+use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec, Volume, VolumeMount};
 use serde_json::{Map, Value, json};
 
 use super::labels::Labels;
 use crate::{
-    k8s::{client::errors::clean, names::CONTAINER},
+    k8s::{
+        client::errors::clean,
+        names::CONTAINER,
+        replacement::{manifest::named, stored::whole},
+    },
     model::{
         config::storage::innermost,
         trial::{Design, Route},
@@ -43,10 +47,22 @@ const IDENTITY: &[&str] = &[
     "pod-identity.alibabacloud.com/",
 ];
 
+/// What the server's configuration names in its pod.
+#[derive(Default)]
+pub(super) struct Paths {
+    /// The files and directories that it reads.
+    pub(super) read: Vec<String>,
+    /// The directories that it reads or writes.
+    pub(super) directories: Vec<String>,
+}
+
 /// What the trial takes from a template.
 pub(super) struct Selection<'a> {
     template: &'a PodTemplateSpec,
     spec: &'a PodSpec,
+    /// The same spec, with the fields that our types lack.
+    whole: Value,
+    directories: Vec<String>,
     pub(super) server: &'a Container,
     /// The volumes of a server's pod, including its claims.
     volumes: &'a [Volume],
@@ -90,11 +106,12 @@ fn picked(object: &impl serde::Serialize, fields: &[&str]) -> Value {
 }
 
 impl<'a> Selection<'a> {
-    /// `files` are the paths that the configuration names, and that the server reads.
+    /// `stored` is the template as the API server has it.
     pub(super) fn new(
         template: &'a PodTemplateSpec,
+        stored: &Value,
         volumes: &'a [Volume],
-        files: &[String],
+        needed: &Paths,
     ) -> Option<Self> {
         let spec = template.spec.as_ref()?;
         let server = spec.containers.iter().find(|it| it.name == CONTAINER)?;
@@ -102,18 +119,26 @@ impl<'a> Selection<'a> {
         let variables = variables.filter(|it| !["HOME", "TMPDIR"].contains(&it.name.as_str()));
         let values =
             variables.filter_map(|it| Some(it.value.as_deref()?.trim_start_matches("file://")));
-        let paths = files
+        let paths = needed
+            .read
             .iter()
             .map(String::as_str)
             .chain(values.filter(|it| it.starts_with('/')));
         let mut selection = Self {
             template,
             spec,
+            whole: whole(template, stored)["spec"].take(),
+            directories: needed.directories.clone(),
             server,
             volumes,
             init_containers: Vec::new(),
         };
-        let needed = paths.filter_map(|it| selection.volume_of(it));
+        let of_variables = server.env.iter().flatten().filter_map(|it| {
+            selection.volume(&it.value_from.as_ref()?.file_key_ref.as_ref()?.volume_name)
+        });
+        let needed = paths
+            .filter_map(|it| selection.volume_of(it))
+            .chain(of_variables);
         let needed: Vec<&Volume> = needed.filter(|it| it.empty_dir.is_some()).collect();
         let supplies = |it: &&Container| {
             !is_sidecar(it) && needed.iter().any(|volume| mounts(it, &volume.name))
@@ -174,6 +199,63 @@ impl<'a> Selection<'a> {
             .flatten()
             .chain(&self.spec.containers);
         all.filter(|it| it.name != CONTAINER && !self.init_containers.contains(it))
+    }
+
+    /// Whether the trial has an empty directory where a server's pod may have a file. The runtime cannot mount that over
+    /// a file of the image, such as `/etc/localtime`.
+    fn may_be_file(&self, mount: &VolumeMount) -> bool {
+        let mut parts = [&mount.sub_path, &mount.sub_path_expr]
+            .into_iter()
+            .flatten();
+        let is_part = parts.any(|it| !it.is_empty());
+        self.volume(&mount.name)
+            .is_some_and(|volume| match &volume.host_path {
+                Some(host) => {
+                    is_part
+                        || !host
+                            .type_
+                            .as_ref()
+                            .is_some_and(|it| it.starts_with("Directory"))
+                }
+                None if volume.empty_dir.is_some() => {
+                    is_part
+                        && !self
+                            .init_containers
+                            .iter()
+                            .any(|it| mounts(it, &volume.name))
+                        && self.omitted_containers().any(|it| mounts(it, &volume.name))
+                }
+                None => is_part && !is_harmless(volume),
+            })
+    }
+
+    /// Whether the server is known to use a volume as a directory. The chart's start script writes to `/tmp`.
+    fn is_used_as_directory(&self, volume: &str) -> bool {
+        let mut directories = self.directories.iter().map(String::as_str).chain(["/tmp"]);
+        directories.any(|it| self.volume_of(it).is_some_and(|it| it.name == volume))
+    }
+
+    /// The allowed fields of a container.
+    fn copy_of(&self, container: &Container) -> Value {
+        let mut lists = ["containers", "initContainers"].into_iter();
+        let mut copy = picked(
+            &lists.find_map(|it| named(&self.whole[it], &container.name)),
+            CONTAINER_FIELDS,
+        );
+        let runs = container.name == CONTAINER || self.init_containers.contains(&container);
+        let mut is_kept = container
+            .volume_mounts
+            .iter()
+            .flatten()
+            .map(|it| !self.may_be_file(it) || runs && self.is_used_as_directory(&it.name));
+        if let Some(Value::Array(mounts)) = copy.get_mut("volumeMounts") {
+            mounts.retain(|_| is_kept.next() == Some(true));
+        }
+        // The init container that writes such a file may not run.
+        if let Some(Value::Array(variables)) = copy.get_mut("env") {
+            variables.retain(|it| runs || it["valueFrom"]["fileKeyRef"].is_null());
+        }
+        copy
     }
 
     pub(super) fn has_start_hook(&self) -> bool {
@@ -289,7 +371,7 @@ impl<'a> Selection<'a> {
 
     pub(super) fn manifest(&self, placement: &Placement<'_>, requests: Requests) -> Value {
         let container = |it: &Container| {
-            let mut container = picked(it, CONTAINER_FIELDS);
+            let mut container = self.copy_of(it);
             container["resources"] = picked(&it.resources, &["limits", "requests"]);
             if requests == Requests::None {
                 container["resources"]["requests"] = json!({ "cpu": "0", "memory": "0" });
@@ -319,15 +401,12 @@ impl<'a> Selection<'a> {
         (server["image"], server["command"]) =
             (json!(placement.image), json!(["/bin/sh", "-c", script]));
         let own_mount = json!({ "name": VOLUME, "mountPath": DIRECTORY });
-        server["volumeMounts"] = self
-            .server
-            .volume_mounts
-            .iter()
-            .flatten()
-            .map(|it| json!(it))
-            .chain([own_mount])
-            .collect();
-        let mut spec = picked(self.spec, POD_FIELDS);
+        let mounts = server["volumeMounts"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
+        server["volumeMounts"] = mounts.into_iter().chain([own_mount]).collect();
+        let mut spec = picked(&self.whole, POD_FIELDS);
         // An init container that fails would end the pod, so each inert one runs beside the server.
         let inert = self.omitted_containers().map(|it| {
             let mut inert = container(it);
@@ -382,7 +461,7 @@ impl<'a> Selection<'a> {
         let used = used.filter(|volume| containers().any(|it| mounts(it, &volume.name)));
         let volumes = used.map(|it| {
             if is_harmless(it) {
-                json!(it)
+                json!(named(&self.whole["volumes"], &it.name))
             } else {
                 empty(&it.name)
             }
@@ -525,6 +604,35 @@ mod tests {
         )
     }
 
+    fn reading(files: &[&str]) -> Paths {
+        Paths {
+            read: files.iter().map(ToString::to_string).collect(),
+            ..Paths::default()
+        }
+    }
+
+    #[test]
+    fn a_mount_that_can_be_a_file_is_omitted_and_unknown_fields_are_kept() {
+        let mounts = json!([{ "name": "time", "mountPath": "/etc/localtime" }, { "name": "logs", "mountPath": "/logs" }]);
+        let variables = json!([{ "name": "A", "valueFrom": { "laterRef": { "key": "a" } } }]);
+        let containers = [CONTAINER, "agent"]
+            .map(|it| json!({ "name": it, "volumeMounts": mounts, "env": variables }));
+        let volumes =
+            ["time", "logs"].map(|it| json!({ "name": it, "hostPath": { "path": "/host" } }));
+        let stored = json!({ "spec": { "containers": containers, "volumes": volumes } });
+        let template = from_value(stored.clone()).expect("a template");
+        let volumes: Vec<Volume> = from_value(json!(volumes)).expect("volumes");
+        let paths = Paths {
+            directories: vec!["/logs/audit".to_owned()],
+            ..Paths::default()
+        };
+        let pod = pod(&Selection::new(&template, &stored, &volumes, &paths).expect("a server"));
+        let containers = &pod["spec"]["containers"];
+        assert_eq!(containers[0]["volumeMounts"], json!([]));
+        assert_eq!(containers[1]["volumeMounts"][0], mounts[1]);
+        assert_eq!(containers[1]["env"], variables);
+    }
+
     fn pod(selection: &Selection<'_>) -> Value {
         let placement = Placement {
             name: "baoctl-prod-trial",
@@ -540,8 +648,8 @@ mod tests {
     #[test]
     fn the_pod_has_nothing_that_could_touch_or_stand_in_for_a_server() {
         let (template, volumes) = template();
-        let selection =
-            Selection::new(&template, &volumes, &["/plugins".to_owned()]).expect("a server");
+        let selection = Selection::new(&template, &Value::Null, &volumes, &reading(&["/plugins"]))
+            .expect("a server");
         let pod = pod(&selection);
         let text = pod.to_string();
         for word in [
@@ -591,15 +699,22 @@ mod tests {
     #[test]
     fn no_init_container_runs_unless_the_server_reads_a_file_that_it_can_supply() {
         let (template, volumes) = template();
-        let files = ["/data/plugins", "/seal/key"].map(str::to_owned);
-        let selection = Selection::new(&template, &volumes, &files).expect("a server");
+        let selection = Selection::new(
+            &template,
+            &Value::Null,
+            &volumes,
+            &reading(&["/data/plugins", "/seal/key"]),
+        )
+        .expect("a server");
         assert!(selection.init_containers.is_empty());
     }
 
     #[test]
     fn a_container_or_claim_that_admission_adds_is_found() {
         let (template, volumes) = template();
-        let requested = pod(&Selection::new(&template, &volumes, &[]).expect("a server"));
+        let requested = pod(
+            &Selection::new(&template, &Value::Null, &volumes, &reading(&[])).expect("a server"),
+        );
         let with = |field: &str, item: Value| {
             let mut spec = requested["spec"].clone();
             spec[field].as_array_mut().expect(field).push(item);

@@ -243,7 +243,12 @@ impl<C: Clock + 'static> KubeTrial<'_, C> {
             .map(|it| self.kube.clock.wall().duration_since(it.0));
         let is_in_use = match other.status.as_ref().and_then(|it| it.phase.as_deref()) {
             Some("Running") => true,
-            Some("Pending") => age.is_some_and(|it| it.unsigned_abs() < ABANDONED),
+            // With CRI-O, the inert containers keep the pod Pending while its server runs.
+            Some("Pending") => {
+                age.is_some_and(|it| it.unsigned_abs() < ABANDONED)
+                    || pods::parse_as(other, 0)
+                        .is_some_and(|it| matches!(it.container, ContainerState::Running { .. }))
+            }
             _ => false,
         };
         let is_ours = self.kube.trial_uid.borrow().as_ref() == Some(&uid);

@@ -244,7 +244,7 @@ pub(super) async fn compare<C: Clock + 'static>(
         may_gain_listener: design
             .changes
             .iter()
-            .any(|it| matches!(it.aspect, Aspect::Container(_))),
+            .any(|it| matches!(it.aspect, Aspect::Container(..))),
     }
 }
 

@@ -39,13 +39,22 @@ pub(crate) enum Aspect {
     /// A lower memory limit. A trial has none of the data, so it needs less memory than a server.
     Memory,
     /// This init container or sidecar.
-    Container(String),
+    Container(String, Code),
     /// A probe that baoctl can request or run itself.
     Probe,
     /// Any other liveness probe. The kubelet may first run it after the run has ended.
     Liveness,
     /// Anything else, which only the start of a real pod tests.
     Start,
+}
+
+/// Whether a change gives an init container or a sidecar code that has not run in this pod.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Code {
+    Same,
+    /// A trial runs it if the server reads a file from it.
+    MayBeTried,
+    Untried,
 }
 
 impl Aspect {

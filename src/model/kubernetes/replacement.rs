@@ -13,6 +13,8 @@ pub(crate) struct Replacement {
     /// Describes a quota that has no room for it, even without the running pod.
     pub(crate) exceeded_quota: Option<String>,
     pub(crate) scheduling: Scheduling,
+    /// Whether it selects its node by name.
+    pub(crate) is_tied_to_node: bool,
     /// A container that gets both `runAsNonRoot` and user 0, which the kubelet always rejects.
     pub(crate) forbidden_root: Option<String>,
 }
