@@ -1,6 +1,7 @@
 //! Parses OpenBao's two member lists, the Raft configuration and the autopilot state, and maps the
 //! members to pods.
 
+use jiff::SignedDuration;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -83,6 +84,22 @@ struct AutopilotServer {
     address: String,
     status: String,
     version: Option<String>,
+    #[serde(default)]
+    last_contact: String,
+}
+
+impl AutopilotServer {
+    /// A new leader counts from its election, but knows a standby's version only from its first echo (O18).
+    fn is_in_contact(&self) -> bool {
+        /// Autopilot's default threshold. A standby sends an echo every 5 seconds.
+        const RECENT: SignedDuration = SignedDuration::from_secs(10);
+        self.status == "leader"
+            || self.version.as_ref().is_some_and(|it| !it.is_empty())
+                && self
+                    .last_contact
+                    .parse()
+                    .is_ok_and(|it: SignedDuration| it <= RECENT)
+    }
 }
 
 impl AutopilotBody {
@@ -92,6 +109,8 @@ impl AutopilotBody {
             .leader
             .and_then(|id| self.servers.get(&id))
             .map(|server| Peer::pod_of(&server.id, &server.address, pods));
+        let in_contact = self.servers.values().filter(|it| it.is_in_contact());
+        let in_contact = in_contact.map(|it| clean(&it.id)).collect();
         let mut peers: Vec<Peer> = self
             .servers
             .into_values()
@@ -109,6 +128,7 @@ impl AutopilotBody {
             membership: Membership {
                 peers,
                 autopilot: Some(Autopilot {
+                    in_contact,
                     healthy: self.healthy,
                     failure_tolerance: self.failure_tolerance,
                     non_voters: self

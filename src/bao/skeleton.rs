@@ -77,6 +77,16 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
         leader: &Pod,
         progress: &dyn Fn(u64),
     ) -> Result<Skeleton, PortError> {
+        let (_, skeleton) = self.scan_snapshot(leader, progress).await?;
+        skeleton.map_err(PortError::other)
+    }
+
+    /// Returns what a new snapshot reveals, and its skeleton or why it has none.
+    pub(crate) async fn scan_snapshot(
+        &self,
+        leader: &Pod,
+        progress: &dyn Fn(u64),
+    ) -> Result<(Contents, Result<Skeleton, String>), PortError> {
         let invalid = |error| {
             PortError::Other(
                 Cause::Invalid.because(format!("the snapshot failed verification: {error}")),
@@ -93,10 +103,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             bytes += chunk.len() as u64;
             progress(bytes);
         }
-        finish(verifier)
-            .map_err(invalid)?
-            .2
-            .map_err(PortError::other)
+        let (_, contents, skeleton) = finish(verifier).map_err(invalid)?;
+        Ok((contents, skeleton))
     }
 }
 

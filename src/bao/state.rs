@@ -131,6 +131,8 @@ fn examine(entry: &[u8], contents: &mut Contents) -> Option<()> {
     }
     let key = str::from_utf8(key).ok()?;
     contents.mounts.add_key(key);
+    contents.has_key_backup |=
+        ["core/unseal-keys-backup", "core/recovery-keys-backup"].contains(&key);
     let version: Version = key.strip_prefix("core/versions/")?.parse().ok()?;
     contents.version = contents.version.take().max(Some(version));
     Some(())

@@ -113,15 +113,11 @@ impl Ownership {
                                      check whether that run is still active",
                                     limit.as_secs()
                                 );
-                                events
-                                    .emit(
-                                        clock.wall(),
-                                        EventKind::Warning {
-                                            message,
-                                            is_temporary: true,
-                                        },
-                                    )
-                                    .await;
+                                let warning = EventKind::Warning {
+                                    message,
+                                    is_temporary: true,
+                                };
+                                events.emit(clock.wall(), warning).await;
                             }
                             watched = Some((lease.clone(), since));
                             has_expired

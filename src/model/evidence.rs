@@ -40,6 +40,8 @@ pub(crate) struct Evidence {
     pub(crate) named_later: BTreeMap<PodName, LeaderAnswer>,
     /// For each standby that was ahead of the leader's log even afterwards, the end of that log.
     pub(crate) leader_behind: BTreeMap<PodName, u64>,
+    /// The Raft IDs of the servers that are in contact with the leader. It is read only if a server's node is cordoned.
+    pub(crate) in_contact: Fact<Vec<String>>,
     /// The last Raft configuration that a run read. It determines the quorum if no leader reports
     /// the current one.
     pub(crate) last_members: Option<Membership>,
@@ -103,6 +105,7 @@ impl Evidence {
             applied_later: BTreeMap::new(),
             named_later: BTreeMap::new(),
             leader_behind: BTreeMap::new(),
+            in_contact: unread(),
             last_members: None,
             external_seal: None,
             seal_migrations: BTreeMap::new(),

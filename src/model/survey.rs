@@ -85,6 +85,8 @@ pub struct Survey {
     pub(crate) audit_table: Fact<Vec<AuditDevice>>,
     /// The reviewer tokens that Kubernetes auth methods store. `None` if no server could be asked.
     pub(crate) reviewer_tokens: Option<Fact<Vec<ReviewerToken>>>,
+    /// Whether the cluster stores a backup of key shares. It is read only if the upgrade affects those.
+    pub(crate) has_key_backup: Fact<bool>,
     /// The version of the data, if the leader, a volume or a log shows it.
     pub(crate) data_version: Option<Version>,
     /// What is wrong with the file of the run's snapshot on this machine.
@@ -127,6 +129,7 @@ impl Survey {
             seal_log: None,
             audit_table: unread(),
             reviewer_tokens: None,
+            has_key_backup: unread(),
             data_version: None,
             snapshot_file: None,
             replacements: None,

@@ -247,6 +247,9 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         survey.seal_log = Box::pin(settings::seal_log(session, &survey.observed)).await;
         survey.audit_table = Box::pin(settings::audit_devices_if_needed(session, survey)).await;
         survey.reviewer_tokens = Box::pin(settings::reviewer_tokens(session, survey)).await;
+        if preflight::affects_key_backups(&self.intent, run, self.resumed) {
+            survey.has_key_backup = Box::pin(settings::has_key_backup(session, survey)).await;
+        }
         survey.snapshot_file = self
             .check_saved_snapshot(run, &survey.observed)
             .or_else(|| self.check_snapshot_file(run));

@@ -294,9 +294,11 @@ impl Proposal {
         let live = kubernetes
             .kube
             .statefulset(&self.workload.name, Pool::Voters, Freshness::Fresh);
+        let live = live.await;
         Subject::Manifests(ProposedSet {
             replicas: self.workload.replicas,
-            immutable_changes: Fact::from(live.await)
+            only_adds_claims: matches!(&live, Ok(Some(it)) if objects.only_adds_claims(it)),
+            immutable_changes: Fact::from(live)
                 .map(|live| live.map_or_default(|it| objects.immutable_changes(&it))),
             is_revert: self.is_revert,
             active_route: objects.active_route,

@@ -140,3 +140,15 @@ pub(super) async fn dead_server_cleanup<T: Transport, C: Clock + 'static>(
         read => Some(read.into()),
     }
 }
+
+/// Only the keys in a snapshot show this to a token that may not read the backups themselves.
+pub(super) async fn has_key_backup<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+) -> Fact<bool> {
+    let Some(leader) = leader_with_token(survey) else {
+        return Fact::not_read("there is no leader that baoctl can ask with its token");
+    };
+    let scanned = session.nodes.scan_snapshot(leader, &|_| {}).await;
+    scanned.map(|it| it.0.has_key_backup).into()
+}

@@ -110,16 +110,38 @@ fn obstacle(node: &String, assessment: &Assessment, context: Context<'_>) -> Opt
                 .zip(newest)
                 .is_some_and(|(own, newest)| own >= newest)
     };
+    // On an idle cluster, a standby that is cut off still has the leader's index.
+    let is_in_contact = |it: &&&Server| {
+        let peer = observed
+            .membership
+            .known()
+            .and_then(|list| list.peer(&it.pod));
+        let ids = evidence.in_contact.known();
+        it.role == Role::Leader
+            || peer
+                .zip(ids)
+                .is_some_and(|(peer, ids)| ids.contains(&peer.id))
+    };
     let voters = staying
         .iter()
         .filter(|it| matches!(it.role, Role::Leader | Role::Voter) && it.condition.is_none())
         .filter(is_current)
+        .filter(is_in_contact)
         .count();
     if !staying.is_empty() && observed.membership.known().is_none_or(|it| it.assumed) {
         return Some(
             "baoctl has not read the Raft configuration, which needs a token and a settled leader"
                 .to_owned(),
         );
+    }
+    if let Some(why) = evidence
+        .in_contact
+        .unknown()
+        .filter(|_| staying.iter().any(|it| it.role == Role::Voter))
+    {
+        return Some(format!(
+            "baoctl could not read which voters are in contact with the leader: {why}"
+        ));
     }
     (voters < health.quorum.max(1)).then(|| {
         format!(

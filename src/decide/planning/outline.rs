@@ -368,7 +368,9 @@ impl Draft<'_> {
                 continue;
             }
             let condition = self.condition(&pod, workload);
-            if last == Some(ordinal) {
+            if workload.first_without_claim().is_some() && !alone {
+                self.last_voter(&pod, alone, " if it leads");
+            } else if last == Some(ordinal) {
                 self.last_voter(&pod, alone, condition);
             }
             let is_pair = kind == Pool::Voters && workload.replicas == 2;
@@ -437,13 +439,15 @@ impl Draft<'_> {
         !self.leads_first() && old.as_ref().is_some_and(passes)
     }
 
-    /// A pool's ordinals in replacement order. The expected leader comes last.
+    /// A pool's ordinals in replacement order. The expected leader comes last, unless the pods lack a claim.
     fn ordinals(&self, kind: Pool, workload: &Workload) -> Vec<u32> {
         let mut ordinals: Vec<u32> = (0..workload.replicas).rev().collect();
         let name = |ordinal| PodName::of(&workload.name, ordinal);
         ordinals
             .sort_by_key(|it| self.descends() || !goes_first(&name(*it), self.run, self.observed));
-        if let (Pool::Voters, Some(leader)) = (kind, self.leader) {
+        if workload.first_without_claim().is_some() {
+            ordinals.reverse();
+        } else if let (Pool::Voters, Some(leader)) = (kind, self.leader) {
             let last = if self.leads_first() {
                 0
             } else {

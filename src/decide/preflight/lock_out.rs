@@ -40,9 +40,10 @@ fn obstacle(
             "select another route with --connect",
         ));
     };
-    // An earlier version ignores the key exchanges, so the upgrade alone can add that demand.
+    // An earlier version ignores the key exchanges, and does not require the header, so the upgrade alone can add those demands.
     let mut added = next.demands.iter().filter(|it| match it {
         Demand::KeyExchange => version.line() >= Version::new(2, 7, 0).line(),
+        Demand::ProxyHeader => version.line() >= (2, 8),
         _ => !present.demands.contains(it),
     });
     added.find_map(|it| match it {
@@ -54,6 +55,10 @@ fn obstacle(
         Demand::ProxyAddress => Some((
             "their listener accepts only proxy_protocol_authorized_addrs",
             "check that those include baoctl's address",
+        )),
+        Demand::ProxyHeader => Some((
+            "from 2.8, their listener requires the PROXY header of every connection",
+            "set proxy_protocol_behavior to allow_authorized",
         )),
         Demand::KeyExchange => Some((
             "their listener allows only key exchanges that baoctl does not support",

@@ -59,6 +59,7 @@ pub(crate) use self::{
     occasion::{Restart, Subject},
     problems::without_change,
     proposal::{ProposedSet, without_restart},
+    version::affects_key_backups,
     without_raft::{restart_offer, withdrawn_offer},
 };
 

@@ -4,6 +4,7 @@ use super::{Preflight, Restart, Subject, config::servers, scaling::Scaling, with
 use crate::{
     decide::facts::{downtime, leadership, versions::is_one_way},
     model::{
+        advice::{command::Command, next_step::NextStep},
         check::{
             CheckId, Excuse,
             finding::{Finding, Verdict},
@@ -36,6 +37,8 @@ pub(crate) struct ProposedSet {
     /// The kind of a route that sends clients to the active Service.
     pub(crate) active_route: Option<&'static str>,
     pub(crate) has_init_container: bool,
+    /// Whether the only such change is a further claim template.
+    pub(crate) only_adds_claims: bool,
     /// Whether the manifests undo a change that a server does not have yet.
     pub(crate) is_revert: bool,
 }
@@ -51,6 +54,13 @@ impl ProposedSet {
         let live = preflight.survey.observed.voters.known()?;
         match &self.immutable_changes {
             Fact::Unknown(why) => Some(Finding::unknown(ID, why.to_string())),
+            Fact::Known(_) if self.only_adds_claims && !self.scales(preflight) => {
+                Some(Finding::fail(
+                    ID,
+                    "the manifests add a claim template, which Kubernetes does not allow for an \
+                     existing StatefulSet",
+                ))
+            }
             Fact::Known(fields) if !fields.is_empty() => {
                 Some(immutable_change(fields, live.ordered_ready))
             }
@@ -88,6 +98,44 @@ fn immutable_change(fields: &[&str], is_ordered: bool) -> Finding {
         _ => "Keep the release name and the values that set this field".to_owned(),
     });
     remedies.fold(Finding::fail(ID, message), Finding::remedy)
+}
+
+/// A new StatefulSet adopts the running pods, and the upgrade then gives them the claim.
+fn steps_to_add_claims(
+    preflight: &Preflight<'_>,
+    proposed: &ProposedSet,
+    others: &[Finding],
+) -> Vec<NextStep> {
+    let cluster = &preflight.intent.cluster;
+    let Some(set) =
+        (preflight.survey.observed.voters.known()).filter(|_| proposed.only_adds_claims)
+    else {
+        return Vec::new();
+    };
+    let obstacle = if set.partition().is_some() {
+        "Set server.updateStrategyType to OnDelete first, in a commit of its own"
+    } else if preflight.run.from != preflight.run.target.version || proposed.scales(preflight) {
+        "Add the claim in a commit that keeps the version and the number of servers"
+    } else if others.iter().any(|it| it.verdict.stops())
+        || without_raft::storage(preflight).is_some()
+    {
+        "Keep the present server.dataStorage and server.auditStorage in your values until the \
+         other checks pass"
+    } else {
+        let delete = Command::kubectl(&cluster.namespace, "delete statefulset").arg(&set.name);
+        return vec![
+            NextStep::run(
+                "To add it, delete only the StatefulSet. Its pods keep running, and keep their \
+                 claims",
+                delete.arg("--cascade=orphan"),
+            ),
+            NextStep::run(
+                "Apply the manifests at once, because no pod is recreated until then. Then run",
+                Command::baoctl("upgrade rolling", cluster),
+            ),
+        ];
+    };
+    vec![NextStep::note(obstacle)]
 }
 
 /// Enabling HA moves the chart's routes to a new active Service at once, but a standalone server gets
@@ -134,7 +182,7 @@ pub(super) fn check(
     {
         let has_failed = others.iter().any(|it| it.id == ID && it.verdict.stops());
         if !has_failed && !preflight.waives(&Waiver::IgnoreCheck(ID)) {
-            findings.push(finding);
+            findings.push(finding.steps(steps_to_add_claims(preflight, set, others)));
         }
         if pending.restarts() == 0 && !pending.changes_template() {
             findings.push(without_restart(pending));

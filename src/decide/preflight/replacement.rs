@@ -1,23 +1,61 @@
 //! Whether the new pods can exist, and which of their changes nothing tests.
 
-use super::{Preflight, doubt};
+use super::{Preflight, doubt, is_irreversible};
 use crate::{
     decide::{
-        safety::replacement::{self, Situation},
+        safety::{
+            gates,
+            replacement::{self, Situation},
+        },
+        steps::chart_partition,
         trial::coverage,
     },
     model::{
         check::{
             CheckId,
             finding::{Finding, Verdict},
+            waiver::Waiver,
         },
         fact::Fact,
+        kubernetes::workload::Pod,
     },
 };
 
 const ID: CheckId = CheckId::WorkloadReplacement;
 
+/// A run replaces the pods that lack a claim from the lowest ordinal up, and moves the leader out of the way. This
+/// refuses a run that cannot use that order.
+fn check_order(preflight: &Preflight<'_>) -> Option<Finding> {
+    let (run, observed) = (preflight.run, &preflight.survey.observed);
+    let set = observed
+        .voters
+        .known()
+        .filter(|_| run.kind().replaces_pods())?;
+    let is_due = |it: &&Pod| !gates::is_new(it, set, run);
+    let last = set.pods.iter().rfind(is_due)?;
+    let finding = replacement::not_recreated(set, &last.pod.name)?;
+    let remedy = if chart_partition::applies(run, set) {
+        "Set server.updateStrategyType to OnDelete, so that baoctl can choose the order".to_owned()
+    } else if is_irreversible(preflight) {
+        format!(
+            "The leader cannot go last in that order, so keep {} until every pod has the claim",
+            run.from
+        )
+    } else if run.waivers.contains(&Waiver::NoToken) {
+        "Pass a token, so that baoctl can move the leader before its pod's turn".to_owned()
+    } else if set.pods.iter().any(|it| it.lacks_claim && !is_due(&it)) {
+        "Mount the claim in the pod template, or pass --restart, so that every pod is replaced"
+            .to_owned()
+    } else {
+        return None;
+    };
+    Some(finding.remedy(remedy))
+}
+
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
+    if let Some(finding) = check_order(preflight) {
+        return finding;
+    }
     let situation = Situation {
         has_spare: doubt::has_spare(preflight),
         is_proposal: preflight.intent.subject.is_proposed(),

@@ -5,7 +5,7 @@ use crate::model::{
     check::{CheckId, finding::Finding},
     config::{
         server_config::{Gap, Server, ServerConfig},
-        storage::Backing,
+        storage::{Backing, DataLocation},
     },
     observation::Observation,
 };
@@ -13,6 +13,7 @@ use crate::model::{
 use super::{
     Preflight,
     config::{evaluate_pending, unverified},
+    doubt,
 };
 
 const ID: CheckId = CheckId::WorkloadStorage;
@@ -40,16 +41,30 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
             .first()
             .and_then(|server| server.next.data_location())
         {
-            Some(at) if matches!(at.backing, Backing::HostPath(_)) => Finding::warn(
-                ID,
-                format!("the Raft data is at {at}, which stays on its node"),
-            )
-            .remedy("Make sure that each new pod is scheduled to the same node"),
+            Some(at) if matches!(at.backing, Backing::HostPath(_)) => on_host(preflight, &at),
             Some(at) => Finding::pass(ID, at.to_string()),
             None => Finding::fail(ID, "the new template configures no Raft path")
                 .remedy("Restore the storage \"raft\" stanza with its path"),
         }
     })
+}
+
+/// On another node, the server starts empty. Only a spare one can then copy the data from the others.
+fn on_host(preflight: &Preflight<'_>, at: &DataLocation) -> Finding {
+    let replacements = preflight.survey.replacements();
+    if !replacements.is_empty() && replacements.iter().all(|it| it.is_tied_to_node) {
+        return Finding::pass(ID, format!("{at}, and the pod selects its node by name"));
+    }
+    let warning = Finding::warn(
+        ID,
+        format!("the Raft data is at {at}, so a new pod on another node would start empty"),
+    );
+    if doubt::stops_needed_server(preflight) {
+        return warning
+            .remedy("Add the node's label kubernetes.io/hostname to server.nodeSelector")
+            .into_doubt();
+    }
+    warning.remedy("Make sure that each new pod is scheduled to the same node")
 }
 
 fn data_loss(server: &Server, observed: &Observation) -> Option<Finding> {

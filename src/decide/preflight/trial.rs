@@ -122,7 +122,15 @@ pub(crate) fn proof(preflight: &Preflight<'_>, findings: &[Finding]) -> Proof {
             it.next.has_key_only_in_pod()
                 || preflight.run.cures.is_empty() && it.next.seal_secret() == SealSecret::HiddenKey
         };
-        if preflight.has_changed_key() || preflight.survey.servers().iter().any(may_hold_key) {
+        // An empty server leads with any key of an external seal.
+        let may_change_key = |it: &Server| {
+            it.next.seal_secret() == SealSecret::Credential
+                && it.running.as_ref().is_some_and(|old| {
+                    !old.is_partial() && old.seal_settings != it.next.seal_settings
+                })
+        };
+        let mut servers = preflight.survey.servers().iter();
+        if preflight.has_changed_key() || servers.any(|it| may_hold_key(it) || may_change_key(it)) {
             return Proof::Key;
         }
         return Proof::Start;

@@ -59,6 +59,7 @@ fn has_unanswered_read(survey: &Survey) -> bool {
         survey.evidence.namespaces.gap.as_ref(),
         survey.backends.as_ref().and_then(Fact::unanswered),
         survey.login.unanswered(),
+        survey.has_key_backup.unanswered(),
         survey.idle_entry.unanswered(),
         survey.autopilot.unanswered(),
         survey.lease_holder.unanswered(),

@@ -1,8 +1,8 @@
 //! Checks of the current and target versions.
 
 use super::{
-    Preflight, UpgradeLine, access::denies_downgrade, config::evaluate_pending,
-    is_before_point_of_no_return, seal, with_image,
+    Intent, Preflight, UpgradeLine, access::denies_downgrade, config::evaluate_pending, doubt,
+    is_before_point_of_no_return, read_only, seal, with_image,
 };
 use crate::{
     decide::{
@@ -20,8 +20,12 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         check::{
-            CheckId, finding::Finding, missing_flag::MissingFlag, one_way_limit::OneWayLimit,
-            remark::Remark, waiver::Waiver,
+            CheckId,
+            finding::{Finding, Verdict},
+            missing_flag::MissingFlag,
+            one_way_limit::OneWayLimit,
+            remark::Remark,
+            waiver::Waiver,
         },
         fact::Fact,
         platform::Platform,
@@ -45,12 +49,44 @@ pub(super) fn behavior(preflight: &Preflight<'_>) -> Finding {
     let relevant = rows
         .iter()
         .filter(|it| it.mount_type.as_deref().is_none_or(may_use));
+    let has_backup = &preflight.survey.has_key_backup;
+    let relevant =
+        relevant.filter(|it| !it.affects_key_backups || *has_backup != Fact::Known(false));
     let changes: Vec<&str> = relevant.map(|it| &*it.change).collect();
     if changes.is_empty() {
-        Finding::pass(ID, "no known change")
-    } else {
-        Finding::warn(ID, changes.join("; "))
+        return Finding::pass(ID, "no known change");
     }
+    let message = changes.join("; ");
+    let (verdict, evidence) = match has_backup {
+        Fact::Known(true) => (Verdict::Fail, "the cluster stores such a backup".to_owned()),
+        Fact::Unknown(why)
+            if affects_key_backups(preflight.intent, preflight.run, preflight.resuming)
+                && !read_only::applies(preflight) =>
+        {
+            (
+                Verdict::Unknown,
+                format!("baoctl could not look for such a backup in a snapshot: {why}"),
+            )
+        }
+        _ => return Finding::warn(ID, message),
+    };
+    if doubt::is_recovery(preflight) {
+        return Finding::warn(ID, message);
+    }
+    Finding::new(ID, verdict, format!("{message}; {evidence}"))
+        .remedy(
+            "Save the backup first. bao operator rotate-keys -backup-retrieve prints it, with \
+             -target=recovery for recovery keys",
+        )
+        .into_doubt()
+}
+
+/// Whether the upgrade makes backups of key shares unreadable, and no earlier command of the run has checked that.
+pub(crate) fn affects_key_backups(intent: &Intent, run: &RunRecord, is_resumed: bool) -> bool {
+    let rows = intent
+        .versions
+        .behavior_changes(&run.from, &run.target.version);
+    (!is_resumed || run.lacks_checks) && rows.iter().any(|it| it.affects_key_backups)
 }
 
 /// Warns about known vulnerabilities in the target. A rollback passes, but its message still lists

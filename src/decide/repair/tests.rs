@@ -135,6 +135,7 @@ impl Case {
             version: None,
         };
         let contents = Contents {
+            has_key_backup: false,
             version: "2.6.2".parse().ok(),
             seal: Some("static".to_owned()),
             bytes: 1,

@@ -90,6 +90,23 @@ pub(crate) fn to_check<'a>(
     (!pods.is_empty()).then_some((set, pods))
 }
 
+/// Refuses to stop a pod that the StatefulSet would not recreate.
+pub(crate) fn not_recreated(set: &Workload, pod: &PodName) -> Option<Finding> {
+    let first = set.first_without_claim()?;
+    let mut above = set.pods.iter().filter(|it| it.ordinal > first.ordinal);
+    above.any(|it| it.pod.name == *pod).then(|| {
+        let first = &first.pod.name;
+        Finding::fail(
+            ID,
+            format!(
+                "Kubernetes would not recreate {pod} before {first} is replaced, because {first} \
+                 lacks a claim that StatefulSet {} has a template for",
+                set.name
+            ),
+        )
+    })
+}
+
 /// The most serious obstacle or doubt, with its pod.
 pub(crate) fn worst(all: &[Replacement], situation: Situation) -> Option<(&PodName, Finding)> {
     let findings = all.iter().flat_map(|it| {

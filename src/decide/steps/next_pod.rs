@@ -75,6 +75,10 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
             Err(blockers) => return Decision::Wait { blockers },
         }
     }
+    // The StatefulSet would recreate no pod above this one, so it goes first even if it leads.
+    if let Some(first) = workload.first_without_claim().filter(|it| old.contains(it)) {
+        next = standbys.contains(&first).then_some(first);
+    }
     let decision = match next {
         Some(pod) => {
             let blockers = leader_candidates::unproven_successors(world, workload);

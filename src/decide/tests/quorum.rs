@@ -150,6 +150,7 @@ fn demote(world: &mut Example, ordinal: usize) {
     let list = membership(world);
     list.peers[ordinal].voter = false;
     list.autopilot = Some(Autopilot {
+        in_contact: Vec::new(),
         healthy: true,
         failure_tolerance: 1,
         non_voters: vec![list.peers[ordinal].id.clone()],

@@ -135,6 +135,9 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
             repair,
             ..tested
         };
+        if matches!(occasion, Occasion::Report) && servers::has_cordoned_node(observed, &evidence) {
+            evidence.in_contact = Box::pin(servers::in_contact(self.ports, observed)).await;
+        }
         evidence.inventory.data_prefix = storage_advice::data_prefix(evidence.servers());
         Box::pin(servers::read_logs(
             self.ports,

@@ -15,6 +15,7 @@ use crate::{
     model::{
         config::seal_service,
         evidence::{Evidence, TestRead},
+        fact::Fact,
         kubernetes::workload::Pod,
         names::PodName,
         observation::Observation,
@@ -223,4 +224,37 @@ async fn applied_later<K, B: BaoNodes, C: Clock>(
         ports.clock.sleep(interval).await;
     }
     ports.nodes.probe(pod).await.applied_index()
+}
+
+pub(super) fn has_cordoned_node(observed: &Observation, evidence: &Evidence) -> bool {
+    let pods = observed.workloads().flat_map(|set| &set.pods);
+    let mut nodes = pods.filter_map(|it| evidence.nodes.by_name.get(it.node.as_ref()?));
+    nodes.any(|it| it.cordoned)
+}
+
+/// The members that are in contact with the leader. A new leader gets the time of one echo to hear from all.
+pub(super) async fn in_contact<K, B: BaoNodes, C: Clock>(
+    ports: Ports<'_, K, B, C>,
+    observed: &Observation,
+) -> Fact<Vec<String>> {
+    const FIRST_ECHO: Duration = Duration::from_secs(8);
+    let (Ok(pod), Ok(leader), Some(members)) = (
+        cluster_ids::leader_for_token(observed),
+        leadership::leader(observed),
+        observed.membership.known(),
+    ) else {
+        return Fact::not_read("no leader can be asked");
+    };
+    let end = ports.clock.monotonic()
+        + FIRST_ECHO.saturating_sub(leader.active_for().unwrap_or_default());
+    loop {
+        let read = ports.nodes.autopilot(pod).await.map(|it| it.in_contact);
+        let lacks_voter = read
+            .as_ref()
+            .is_ok_and(|ids| members.voters().any(|it| !ids.contains(&it.id)));
+        if !lacks_voter || ports.clock.monotonic() >= end {
+            return read.into();
+        }
+        ports.clock.sleep(NEW_LEADER).await;
+    }
 }

@@ -15,7 +15,7 @@ use crate::{
         kubernetes::replacement::{Replacement, Scheduling},
         names::PodName,
         observation::Observation,
-        run::{blocker::Blocker, halt_cause::HaltCause},
+        run::{action::Action, blocker::Blocker, halt_cause::HaltCause},
     },
     ports::{Clock, within},
 };
@@ -42,6 +42,15 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let Some((set, pods)) = replacement::to_check(&decision, &world) else {
             return decision;
         };
+        if let Decision::Act(Action::Release { pod, .. }) = &decision
+            && let Some(finding) = replacement::not_recreated(set, &pod.name)
+        {
+            let wait = Decision::wait(Blocker::EvictionRefused {
+                pod: pod.name.clone(),
+                why: finding.message,
+            });
+            return timeouts::bounded(wait, &world).caused_by(HaltCause::Replacement);
+        }
         let began = world.now;
         if !pods.iter().all(|pod| {
             run_state

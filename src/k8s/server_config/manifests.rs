@@ -213,6 +213,21 @@ impl RenderedObjects {
             .is_some_and(|it| !it.is_empty())
     }
 
+    /// Whether the manifests have further claim templates, and change nothing else that is immutable.
+    pub(crate) fn only_adds_claims(&self, live: &StatefulSet) -> bool {
+        let present: Vec<_> = (live.spec.volume_claim_templates.iter().flatten())
+            .map(|it| &it.metadata.name)
+            .collect();
+        let mut without = self.clone();
+        let templates = without
+            .set
+            .spec
+            .volume_claim_templates
+            .get_or_insert_default();
+        templates.retain(|it| present.contains(&&it.metadata.name));
+        !self.immutable_changes(live).is_empty() && without.immutable_changes(live).is_empty()
+    }
+
     /// The fields that differ from the `live` StatefulSet, and that Kubernetes does not let Helm change.
     pub(crate) fn immutable_changes(&self, live: &StatefulSet) -> Vec<&'static str> {
         let (now, next) = (&live.spec, &self.set.spec);

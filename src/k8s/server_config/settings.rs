@@ -367,6 +367,10 @@ fn demands(body: &Body) -> Vec<Demand> {
                 && !admits_all,
         ),
         (
+            Demand::ProxyHeader,
+            text_of(body, "proxy_protocol_behavior").is_some_and(|it| it == "use_always"),
+        ),
+        (
             Demand::ForwardedFor,
             body.contains_key("x_forwarded_for_authorized_addrs")
                 && is_true(body, "x_forwarded_for_reject_not_present"),

@@ -159,14 +159,9 @@ impl<C: Clock + 'static> Kube<C> {
                 let untested = Box::pin(memory::untested_limit(self, &name, container)).await;
                 design.untried_changes.extend(untested);
             }
-            control = Box::pin(self.control_of(
-                cluster,
-                &compared,
-                &placement,
-                server,
-                candidate.audit_table,
-            ))
-            .await;
+            let table = candidate.audit_table;
+            control =
+                Box::pin(self.control_of(cluster, &compared, &placement, server, table)).await;
             let volumes = RealVolumes {
                 kube: self,
                 selection: &selection,

@@ -102,6 +102,7 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
             .filter_map(|it| last_exit(it, pod))
             .collect(),
         needs_own_node: needs_own_node(pod),
+        lacks_claim: false,
         has_sidecar: long_running(pod).count() > 1,
         container: container
             .and_then(|container| container.state.as_ref())

@@ -119,7 +119,11 @@ pub(crate) fn parse<'a>(
     let template = spec.template.spec.as_ref();
     let mut pods: Vec<_> = pods
         .into_iter()
-        .filter_map(|pod| pods::parse(pod, &name, &uid, &spec.selector))
+        .filter_map(|pod| {
+            let mut parsed = pods::parse(pod, &name, &uid, &spec.selector)?;
+            parsed.lacks_claim = lacks_claim(set, pod);
+            Some(parsed)
+        })
         .collect();
     pods.sort_by_key(|pod| pod.ordinal);
     Ok(Workload {
@@ -186,6 +190,18 @@ fn is_managed_by_baoctl(set: &StatefulSet) -> bool {
             .and_then(|it| it.0.pointer("/f:spec/f:template"));
         entry.manager.as_deref() == Some(MANAGER) && (!is_held || template.is_some())
     })
+}
+
+fn lacks_claim(set: &StatefulSet, pod: &Pod) -> bool {
+    let Some(volumes) = pod.spec.as_ref().and_then(|it| it.volumes.as_ref()) else {
+        return false;
+    };
+    let has = |template: &str| {
+        volumes
+            .iter()
+            .any(|it| it.name == template && it.persistent_volume_claim.is_some())
+    };
+    (set.spec.volume_claim_templates.iter().flatten()).any(|it| !has(&it.name_any()))
 }
 
 fn config_hash(set: &StatefulSet) -> Option<String> {

@@ -61,6 +61,8 @@ pub(crate) enum Demand {
     Certificate,
     /// `proxy_protocol_behavior = "deny_unauthorized"`
     ProxyAddress,
+    /// `proxy_protocol_behavior = "use_always"`
+    ProxyHeader,
     /// `x_forwarded_for_reject_not_present`
     ForwardedFor,
     /// `tls_key_exchange_preferences` has only algorithms that baoctl lacks.

@@ -105,6 +105,14 @@ impl Workload {
         (0..self.replicas).map(|ordinal| PodName::of(&self.name, ordinal))
     }
 
+    /// The pod that must be replaced before any with a higher ordinal. The controller tries to add the missing claim
+    /// to it, fails, and does not get as far as creating those.
+    pub(crate) fn first_without_claim(&self) -> Option<&Pod> {
+        self.pods
+            .iter()
+            .find(|it| it.lacks_claim && it.ordinal < self.replicas)
+    }
+
     /// Returns the pod that would block the creation of `missing`. With `OrderedReady`, a
     /// StatefulSet creates a pod only when all pods with lower ordinals are Ready.
     #[must_use]
@@ -210,6 +218,9 @@ pub struct Pod {
     pub needs_own_node: bool,
     /// Whether another container runs beside the server.
     pub has_sidecar: bool,
+    /// Whether the StatefulSet has a claim template that the pod lacks, because it was recreated with that one.
+    #[serde(skip)]
+    pub lacks_claim: bool,
 }
 
 impl Pod {
@@ -250,6 +261,7 @@ impl Pod {
             exits: Vec::new(),
             needs_own_node: false,
             has_sidecar: false,
+            lacks_claim: false,
         }
     }
 }

@@ -224,6 +224,8 @@ pub(crate) struct Contents {
     pub(crate) bytes: u64,
     pub(crate) mounts: MountIds,
     pub(crate) members: Vec<SnapshotMember>,
+    /// Whether it has a backup of unseal or recovery key shares.
+    pub(crate) has_key_backup: bool,
 }
 
 /// The record of an unfinished repair. `docs/development/formats.md` lists its formats.

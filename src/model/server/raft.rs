@@ -131,6 +131,9 @@ pub struct Autopilot {
     pub failure_tolerance: u32,
     /// The Raft IDs of the permanent non-voters.
     pub non_voters: Vec<String>,
+    /// The Raft IDs of the members from which the leader has heard in the last few seconds, and its own.
+    #[serde(skip)]
+    pub in_contact: Vec<String>,
 }
 
 #[cfg(test)]

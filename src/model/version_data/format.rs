@@ -229,6 +229,9 @@ pub(crate) struct BehaviorChange {
     /// The type of auth method or secrets engine that is affected, if only one is.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) mount_type: Option<Text>,
+    /// Whether only a cluster that stores a backup of key shares is affected, and loses access to it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) affects_key_backups: bool,
     pub(crate) change: Text,
     source: Text,
 }

@@ -72,8 +72,10 @@ behaviorChanges:
     change: existing tokens from Kubernetes auth stop renewing, so applications must log in again
     source: GHSA-gf3j-hm38-jhh5; docs/facts/openbao.md, O44
   - since: [2.6.0]
-    change: existing backups of key shares can become unreadable, so retrieve them first
-    source: GH-3863
+    fixedIn: [2.7.0]
+    affectsKeyBackups: true
+    change: stored backups of unseal or recovery key shares become unreadable
+    source: Release notes of 2.7.0, GH-3863
   - since: [2.7.0]
     fixedIn: [2.7.2]
     change: deleting a namespace fails until you upgrade to 2.7.2
@@ -82,6 +84,24 @@ behaviorChanges:
     mountType: pki
     change: PKI rejects names that end in a dot
     source: Release notes of 2.7.0
+  - since: [2.6.5, 2.7.2]
+    mountType: ssh
+    change: >-
+      SSH roles reject wildcards from identity templates, unless they set
+      allow_wildcards_in_identity_templates
+    source: Release notes of 2.6.5 and 2.7.2, GHSA-h76r-48x5-36hg
+  - since: [2.7.4]
+    mountType: database
+    change: MySQL connection strings may no longer contain allowAllFiles
+    source: Release notes of 2.7.4, GHSA-g232-fw5f-824v
+  - since: [2.7.4]
+    change: >-
+      paths and parameters are normalized before the policy check, so a policy that relies on another
+      spelling can stop matching
+    source: Release notes of 2.7.4, GHSA-6746-jjxj-w8mv
+  - since: [2.7.4]
+    change: a token whose policies have conflicting control groups for one path gets an error
+    source: Release notes of 2.7.4, GHSA-w9fh-5cq3-gq56
 
 # Security fixes that have a GHSA or CVE identifier, except updates of dependencies. The sources
 # name the releases that fix an advisory, but not the first release that has the flaw.

@@ -255,11 +255,9 @@ impl UpgradeResult {
         self.seconds = u64::try_from(event.at.duration_since(began).as_secs()).unwrap_or(0);
         match &event.event {
             EventKind::PreflightDone { findings } => {
-                self.findings = findings
-                    .iter()
-                    .filter(|finding| !matches!(finding.verdict, Verdict::Pass | Verdict::Skipped))
-                    .cloned()
-                    .collect();
+                self.findings.clone_from(findings);
+                self.findings
+                    .retain(|it| !matches!(it.verdict, Verdict::Pass | Verdict::Skipped));
             }
             EventKind::Planned { plan } => {
                 self.cluster = Some(plan.cluster.clone());

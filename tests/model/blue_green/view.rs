@@ -364,6 +364,7 @@ impl Fixed {
             .filter(|(i, _)| !(self.world.late_state && s.node(*i).asked));
         Membership {
             autopilot: Some(Autopilot {
+                in_contact: Vec::new(),
                 healthy: true,
                 failure_tolerance: 1,
                 non_voters: non_voters.map(|(_, name)| name.to_string()).collect(),

@@ -30,6 +30,7 @@ impl Case {
                 ..KubeNode::default()
             }]);
         }
+        case.evidence.in_contact = Fact::Known((0..3).map(|it| pod(it).to_string()).collect());
         case
     }
 
@@ -81,6 +82,14 @@ impl Case {
         case.evidence.configuration = Fact::Known(servers);
         case
     }
+}
+
+#[test]
+fn no_node_is_safe_to_drain_while_another_voter_is_cut_off() {
+    let mut case = Case::on_three_nodes(&[1]);
+    case.evidence.in_contact = Fact::Known([0, 1].map(|it| pod(it).to_string()).into());
+    let notes = case.assessed().notes.concat();
+    assert!(notes.contains("do not drain node node-1"), "{notes}");
 }
 
 #[test]

@@ -74,6 +74,7 @@ impl Stage {
         world.observed.membership = Fact::Known(Membership {
             peers: set.pods.iter().map(peer).collect(),
             autopilot: Some(Autopilot {
+                in_contact: Vec::new(),
                 healthy: true,
                 failure_tolerance: 1,
                 non_voters: Vec::new(),

@@ -28,6 +28,7 @@ fn backed_up(f: &mut Healthy, hours: u64, failures: u32) {
 
 fn listed(f: &mut Healthy, ids: &[&str]) {
     f.survey.autopilot = Fact::Known(Some(Autopilot {
+        in_contact: Vec::new(),
         healthy: true,
         failure_tolerance: 1,
         non_voters: ids.iter().map(|id| (*id).to_owned()).collect(),

@@ -38,6 +38,7 @@ impl Healthy {
         peer.voter = false;
         let non_voters = is_permanent.then(|| peer.id.clone()).into_iter().collect();
         list.autopilot = Some(Autopilot {
+            in_contact: Vec::new(),
             healthy: true,
             failure_tolerance: 1,
             non_voters,

@@ -33,6 +33,7 @@ fn committed(f: &mut Healthy, index: Option<u64>) {
 
 fn autopilot(f: &mut Healthy, healthy: Option<bool>) {
     f.survey.autopilot = Fact::Known(healthy.map(|healthy| Autopilot {
+        in_contact: Vec::new(),
         healthy,
         failure_tolerance: 1,
         non_voters: Vec::new(),
