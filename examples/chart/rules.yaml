@@ -68,6 +68,10 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create, patch]
+  # to check that logins survive a restart
+  - apiGroups: [authorization.k8s.io]
+    resources: [localsubjectaccessreviews]
+    verbs: [create]
   # to show why baoctl's CronJob starts no run
   - apiGroups: [batch]
     resources: [cronjobs]

@@ -78,6 +78,8 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             config => config?,
         };
         Ok(config.token_reviewer_jwt_set.then(|| ReviewerToken {
+            may_servers_review: None,
+            is_accepted: false,
             mount: mount.to_owned(),
             host: clean(&config.kubernetes_host),
             authority: match config.kubernetes_ca_cert.trim() {

@@ -331,6 +331,7 @@ impl Account {
         }
         if starts_runs {
             grants.allow_events();
+            grants.allow_access_reviews();
         }
         if is_chart && purpose != Purpose::Pause {
             grants.allow_cron_jobs();

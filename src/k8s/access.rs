@@ -6,7 +6,8 @@ use http::Request;
 use http_body_util::BodyExt;
 use jiff::{Timestamp, fmt::rfc2822};
 use k8s_openapi::api::{
-    authentication::v1::SelfSubjectReview, authorization::v1::SelfSubjectAccessReview,
+    authentication::v1::SelfSubjectReview,
+    authorization::v1::{LocalSubjectAccessReview, SelfSubjectAccessReview},
     core::v1::ConfigMap,
 };
 use kube::Client;
@@ -27,8 +28,8 @@ use crate::{
         },
         operator::profile::served_groups,
     },
-    model::{cluster::Cluster, fact::Fact, survey::Permission},
-    ports::{Clock, PortError, WriteMode},
+    model::{cluster::Cluster, fact::Fact, names::PodName, survey::Permission},
+    ports::{Clock, Freshness, PortError, WriteMode},
 };
 
 /// The maximum number of concurrent access reviews.
@@ -90,6 +91,55 @@ async fn allowed(
     )
     .await?;
     Ok(review.status.is_some_and(|status| status.allowed))
+}
+
+impl<C: Clock + 'static> Kube<C> {
+    /// Whether the ServiceAccount of `pod` may create TokenReviews. Returns `None` if baoctl may not ask.
+    pub(crate) async fn may_review_tokens(&self, pod: &PodName) -> Result<Option<bool>, PortError> {
+        let pods = self.pods(Freshness::Watched).await?;
+        let spec = pods
+            .iter()
+            .find(|it| it.metadata.name.as_deref() == Some(pod.as_str()))
+            .and_then(|it| it.spec.as_ref());
+        let Some(account) = spec.and_then(|it| it.service_account_name.as_ref()) else {
+            return Ok(None);
+        };
+        let namespace = &self.reference.namespace;
+        let body = json!({
+            "apiVersion": "authorization.k8s.io/v1",
+            "kind": "LocalSubjectAccessReview",
+            "metadata": { "namespace": namespace },
+            "spec": {
+                "user": format!("system:serviceaccount:{namespace}:{account}"),
+                "groups": [
+                    "system:authenticated",
+                    "system:serviceaccounts",
+                    format!("system:serviceaccounts:{namespace}"),
+                ],
+                "resourceAttributes": {
+                    "group": "authentication.k8s.io",
+                    "resource": "tokenreviews",
+                    "verb": "create",
+                    "namespace": namespace,
+                },
+            },
+        });
+        let path = format!(
+            "/apis/authorization.k8s.io/v1/namespaces/{namespace}/localsubjectaccessreviews"
+        );
+        let review = wire::create::<LocalSubjectAccessReview>(
+            &self.own,
+            "LocalSubjectAccessReview",
+            &path,
+            &body,
+            WriteMode::Real,
+        );
+        match review.await {
+            Ok(review) => Ok(review.status.map(|it| it.allowed)),
+            Err(error) if error.is_transient() => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
 }
 
 /// Returns the API server's version and its clock skew (its time minus `now`, in seconds), both

@@ -5,11 +5,13 @@ use crate::{
     commands::connect::session::Session,
     decide::facts::{cluster_ids, server_log},
     model::{
+        check::{CheckId, waiver::Waiver},
         config::{audit_device::AuditDevice, server_config},
         evidence::unread,
         fact::Fact,
         kubernetes::workload::Pod,
         observation::Observation,
+        run::record::RunRecord,
         server::{
             backends::Backends,
             dead_servers::Cleanup,
@@ -115,9 +117,52 @@ pub(super) async fn reviewer_tokens<T: Transport, C: Clock + 'static>(
                 token.authority.compare_with(&own);
             }
         }
+        if storing.iter().any(ReviewerToken::may_end_with_pod) {
+            let (may_review, accepted) = futures::join!(
+                kube.may_review_tokens(&leader.pod.name),
+                kube.stored_result::<Vec<String>>(ReviewerToken::ANNOTATION),
+            );
+            let (may_review, accepted) = (may_review?, accepted?.unwrap_or_default());
+            for token in &mut storing {
+                token.may_servers_review = may_review;
+                token.is_accepted =
+                    fingerprint(token, survey).is_some_and(|it| accepted.contains(&it));
+            }
+        }
         Ok::<_, PortError>(storing)
     };
     Some(read.await.into())
+}
+
+fn fingerprint(token: &ReviewerToken, survey: &Survey) -> Option<String> {
+    let leader = survey.observed.node(&leader_with_token(survey)?.pod.name)?;
+    Some(token.fingerprint(leader.health.known()?.cluster_id.as_deref()?))
+}
+
+/// Remembers the reviewer tokens that the user has accepted, so that later runs do not ask again.
+pub(in crate::commands) async fn accept_reviewer_tokens<T: Transport, C: Clock + 'static>(
+    session: &Session<T, C>,
+    survey: &Survey,
+    run: &RunRecord,
+) {
+    const ID: CheckId = CheckId::BaoReviewerToken;
+    let Some(Fact::Known(tokens)) = &survey.reviewer_tokens else {
+        return;
+    };
+    let doubtful = tokens.iter().filter(|it| it.may_end_with_pod());
+    let accepted: Vec<String> = doubtful.filter_map(|it| fingerprint(it, survey)).collect();
+    if accepted.is_empty()
+        || !run.accepts_doubt(ID) && !run.waivers.contains(&Waiver::IgnoreCheck(ID))
+    {
+        return;
+    }
+    let kubernetes = &session.kubernetes;
+    let store = kubernetes
+        .kube
+        .store_result(ReviewerToken::ANNOTATION, &accepted, |it| *it == accepted);
+    if let Err(error) = within(&kubernetes.clock, kubernetes.request_timeout, store).await {
+        tracing::warn!("the next run asks about the reviewer token again: {error}");
+    }
 }
 
 /// Reads autopilot's settings for dead server cleanup. Returns `None` if the cluster is not known

@@ -9,6 +9,7 @@ use crate::{
         preflight::{
             evaluation::Checked,
             refusal::{refusal, refusal_with},
+            settings,
         },
         trial::{self, LeaderAccess, Planned, Tried},
     },
@@ -120,6 +121,12 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             false,
         ));
         let Some(error) = refusal_with(&later, last) else {
+            Box::pin(settings::accept_reviewer_tokens(
+                session,
+                &survey,
+                &run.record,
+            ))
+            .await;
             return Ok(Validity::Current);
         };
         finding::update(&mut findings, later);

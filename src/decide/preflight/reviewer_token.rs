@@ -20,15 +20,23 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
             Some(warning) => doubt::raise(preflight, warning),
             None => Finding::pass(
                 ID,
-                "no Kubernetes auth method stores a reviewer token for this cluster",
+                if tokens.iter().any(ReviewerToken::may_end_with_pod) {
+                    "an earlier run has accepted the stored reviewer token"
+                } else {
+                    "no Kubernetes auth method stores a reviewer token that can end with a \
+                     server's pod"
+                },
             ),
         },
     }
 }
 
-/// A token of another cluster cannot come from a server's pod.
 fn warning(tokens: &[ReviewerToken]) -> Option<Finding> {
-    let own = || tokens.iter().filter(|it| it.authority != Authority::Other);
+    let own = || {
+        tokens
+            .iter()
+            .filter(|it| it.may_end_with_pod() && !it.is_accepted)
+    };
     own().next()?;
     let mounts: Vec<&str> = own().map(|it| it.mount.as_str()).collect();
     let message = format!(
@@ -36,16 +44,24 @@ fn warning(tokens: &[ReviewerToken]) -> Option<Finding> {
          fails once the pod is replaced",
         mounts.join(", ")
     );
-    Some(Finding::warn(ID, message).steps(own().map(removal)))
+    let lasting =
+        NextStep::note("If it is a long-lived token, accept it. Later runs do not ask again");
+    Some(Finding::warn(ID, message).steps(own().map(removal).chain([lasting])))
 }
 
-/// A write replaces all settings of the method.
+/// A write replaces all settings of the method, so it is printed only if logins are known to work afterwards.
 fn removal(token: &ReviewerToken) -> NextStep {
     let path = format!("{}config", token.mount);
-    if token.has_pem_keys {
+    if token.may_servers_review.is_none() {
         return NextStep::note(format!(
-            "Write {path} again with its pem_keys and without that token, so that each server \
-             uses its own"
+            "Do not remove that token from {path} unless the servers' ServiceAccount may create \
+             TokenReviews. baoctl checks that with the Role that `baoctl rbac` prints"
+        ));
+    }
+    if token.has_pem_keys || token.authority != Authority::Own {
+        return NextStep::note(format!(
+            "So that each server uses its own token, write {path} again with all its other \
+             settings. That deletes the stored token, which cannot be read back"
         ));
     }
     let issuer = token.issuer.iter().flat_map(|it| {
@@ -59,7 +75,7 @@ fn removal(token: &ReviewerToken) -> NextStep {
         .arg(format!("kubernetes_host={}", token.host))
         .args(issuer);
     NextStep::run(
-        "To remove that token, so that each server uses its own",
+        "To delete that token, which cannot be read back, so that each server uses its own",
         command,
     )
 }
@@ -69,32 +85,54 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_token_that_can_be_of_this_cluster_is_reported() {
+    fn a_removal_is_printed_only_if_logins_work_without_the_token() {
         let pem = |it| format!("-----BEGIN CERTIFICATE-----\n{it}\n-----END CERTIFICATE-----\n");
         let compared = |stored: String| {
             let mut authority = Authority::Stored(stored);
             authority.compare_with(&(pem("old") + &pem("own")));
             authority
         };
-        for (authority, is_reported) in [
-            (Authority::Own, true),
-            (Authority::Stored(pem("unread")), true),
-            (compared(pem("own").replace('\n', "\r\n")), true),
-            (compared(pem("other")), false),
+        let removal = "bao write auth/kubernetes/config kubernetes_host=https://kubernetes.default";
+        for (authority, may_servers_review, is_accepted, expected) in [
+            (Authority::Own, Some(true), false, Some(Some(removal))),
+            (
+                compared(pem("own").replace('\n', "\r\n")),
+                Some(true),
+                false,
+                Some(Some(removal)),
+            ),
+            (
+                compared(pem("own") + &pem("other")),
+                Some(true),
+                false,
+                Some(None),
+            ),
+            (
+                Authority::Stored(pem("unread")),
+                Some(true),
+                false,
+                Some(None),
+            ),
+            (Authority::Own, None, false, Some(None)),
+            (Authority::Own, Some(false), false, None),
+            (Authority::Own, Some(true), true, None),
+            (compared(pem("other")), Some(true), false, None),
         ] {
-            let token = ReviewerToken {
+            let tokens = [ReviewerToken {
                 mount: "auth/kubernetes/".to_owned(),
                 host: "https://kubernetes.default".to_owned(),
                 authority,
                 issuer: None,
                 has_pem_keys: false,
-            };
-            let command = warning(&[token]).map(|it| it.next_steps[0].command.clone());
+                may_servers_review,
+                is_accepted,
+            }];
+            let command = warning(&tokens)
+                .map(|it| it.next_steps[0].command.as_ref().map(ToString::to_string));
             assert_eq!(
-                command.flatten().map(|it| it.to_string()).as_deref(),
-                is_reported.then_some(
-                    "bao write auth/kubernetes/config kubernetes_host=https://kubernetes.default"
-                )
+                command.as_ref().map(Option::as_deref),
+                expected,
+                "{tokens:?}"
             );
         }
     }

@@ -256,6 +256,17 @@ impl Grants {
         });
     }
 
+    /// Adds the question whether Kubernetes auth works with the servers' own tokens. A run works without it.
+    pub(crate) fn allow_access_reviews(&mut self) {
+        self.roles[0].rules.push(Rule {
+            group: "authorization.k8s.io",
+            resource: "localsubjectaccessreviews",
+            objects: Vec::new(),
+            verbs: vec!["create"],
+            why: vec!["to check that logins survive a restart"],
+        });
+    }
+
     /// Adds the read with which `status` finds the CronJob of baoctl's chart.
     pub(crate) fn allow_cron_jobs(&mut self) {
         self.roles[0].rules.push(Rule {

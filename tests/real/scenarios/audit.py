@@ -4,7 +4,8 @@ import json
 from collections import Counter
 
 # Requests that store nothing in the cluster: questions, and ways in.
-_QUESTIONS = ("selfsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews")
+_QUESTIONS = ("selfsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews",
+              "localsubjectaccessreviews")
 _WAYS_IN = (("serviceaccounts", "token"), ("pods", "portforward"))
 _CHANGES = ("create", "update", "patch", "delete", "deletecollection")
 
