@@ -181,14 +181,11 @@ impl<D: Dial + 'static, C: Clock> TlsTransport<D, C> {
         let scheme = certificate.map_or("http", |_| "https");
         let is_default = port == DEFAULT_PORT && certificate.is_none() == pod.plain_http;
         PodClient {
-            address: if is_default {
-                None
-            } else {
-                endpoints.map(|it| match it.route {
-                    Route::PortForward => format!("{scheme}://127.0.0.1:{port}"),
-                    Route::Direct => format!("{scheme}://{}", self.authority(pod)),
-                })
-            },
+            address: Some(match endpoints.map(|it| it.route) {
+                None | Some(Route::PortForward) => format!("{scheme}://127.0.0.1:{port}"),
+                Some(Route::Direct) => format!("{scheme}://{}", self.authority(pod)),
+            }),
+            is_default_address: (is_default || endpoints.is_none()) && !pod.has_remote_client,
             certificate_file: certificate
                 .and(file.or(self.certificate_file))
                 .map(str::to_owned),

@@ -59,6 +59,7 @@ pub(super) fn address(ordinal: u32) -> String {
 pub(super) fn pod(ordinal: u32, version: &str) -> Pod {
     Pod {
         lacks_claim: false,
+        has_remote_client: false,
         pod: PodRef {
             name: PodName::of("prod", ordinal),
             uid: format!("uid-{ordinal}-{version}"),

@@ -37,9 +37,12 @@ found=$(sha256sum </dev/fd/3)
 [ "${found%% *}" = "$checksum" ] || fail "the copy has another checksum"
 echo verified
 
-BAO_TOKEN=$(timeout 120 head -n 1)
+# baoctl first downloads its backup.
+BAO_TOKEN=$(timeout 7200 head -n 1)
 [ -n "$BAO_TOKEN" ] || fail "no token has arrived"
 unset BAO_NAMESPACE VAULT_NAMESPACE BAO_WRAP_TTL VAULT_WRAP_TTL BAO_AGENT_ADDR VAULT_AGENT_ADDR
+unset BAO_PROXY_ADDR VAULT_PROXY_ADDR BAO_HTTP_PROXY VAULT_HTTP_PROXY
+unset HTTP_PROXY HTTPS_PROXY http_proxy https_proxy
 export BAO_MAX_RETRIES=0 BAO_CLIENT_TIMEOUT=1800 BAO_DISABLE_REDIRECTS=true BAO_CLI_NO_COLOR=true
 leader=$(bao read -format=json "$@" sys/leader 2>&1) || fail "$leader"
 # A standby omits this field.

@@ -98,6 +98,7 @@ pub(crate) fn parse_as(pod: &Pod, ordinal: u32) -> Option<workload::Pod> {
         image: server.and_then(|server| server.image.as_ref()).map(text),
         labels: pod.labels().clone().into(),
         plain_http: server.is_some_and(is_plain),
+        has_remote_client: server.is_some_and(has_remote_client),
         exits: long_running(pod)
             .filter_map(|it| last_exit(it, pod))
             .collect(),
@@ -252,6 +253,17 @@ fn container_state(state: &State) -> ContainerState {
         };
     }
     ContainerState::Absent
+}
+
+/// The last of several variables with one name applies, and `BAO_ADDR` outranks `VAULT_ADDR`.
+fn has_remote_client(server: &Container) -> bool {
+    let last = |name: &str| server.env.iter().flatten().rfind(|it| it.name == name);
+    last("BAO_ADDR").or(last("VAULT_ADDR")).is_some_and(|it| {
+        let address = it.value.as_deref().unwrap_or_default();
+        !["://127.0.0.1:", "://localhost:", "://[::1]:"]
+            .iter()
+            .any(|it| address.contains(it))
+    })
 }
 
 /// Whether the server uses plain HTTP. Without TLS, the chart names the port `http` and sets

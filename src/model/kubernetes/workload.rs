@@ -212,6 +212,9 @@ pub struct Pod {
     pub labels: Labels,
     /// Whether the pod's spec marks the API port as plain HTTP (`docs/facts/chart.md` H6).
     pub plain_http: bool,
+    /// Whether `bao` in the server's container may connect to another server by default, such as that of a transit seal.
+    #[serde(skip)]
+    pub has_remote_client: bool,
     /// The latest finished run of each container that should keep running.
     pub exits: Vec<LastExit>,
     /// Whether a required anti-affinity keeps the pod away from the other servers.
@@ -258,6 +261,7 @@ impl Pod {
             ip: None,
             labels: Labels(None),
             plain_http: false,
+            has_remote_client: false,
             exits: Vec::new(),
             needs_own_node: false,
             has_sidecar: false,

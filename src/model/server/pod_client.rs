@@ -8,6 +8,8 @@ use crate::model::{advice::command::Command, server::validity::Validity};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct PodClient {
     pub(crate) address: Option<String>,
+    /// Whether the pod's own `BAO_ADDR` has the same effect.
+    pub(crate) is_default_address: bool,
     /// The listener's certificate, which baoctl has verified. `bao` accepts it in place of its CA,
     /// which many pods do not have.
     pub(crate) certificate_file: Option<String>,
@@ -29,6 +31,7 @@ impl PodClients {
         self.0.borrow().get(pod).cloned().unwrap_or_default()
     }
 
+    /// All flags. A token that baoctl itself passes on must not depend on the pod's variables.
     pub(crate) fn flags(&self, pod: &str) -> Vec<String> {
         let client = self.of(pod);
         let flags = [
@@ -49,7 +52,9 @@ impl PodClients {
             .windows(3)
             .find(|it| it[1] == "--" && it[2] == "bao");
         let mut flags = start.map_or_default(|it| self.flags(&it[0]));
-        flags.retain(|it| !command.args.contains(it));
+        let is_default = start.is_some_and(|it| self.of(&it[0]).is_default_address);
+        flags
+            .retain(|it| !(command.args.contains(it) || is_default && it.starts_with("-address=")));
         command.args(flags)
     }
 }
@@ -66,7 +71,8 @@ mod tests {
         clients.record(
             "prod-0",
             PodClient {
-                address: None,
+                address: Some("https://127.0.0.1:8200".to_owned()),
+                is_default_address: true,
                 validity: None,
                 certificate_file,
                 server_name,
@@ -83,6 +89,10 @@ mod tests {
         assert!(
             line.ends_with("unseal '-ca-cert=/tls/a b.crt' -tls-server-name=prod-0.prod-internal"),
             "{line}"
+        );
+        assert_eq!(
+            clients.flags("prod-0")[0],
+            "-address=https://127.0.0.1:8200"
         );
         assert_eq!(clients.complete(unseal("prod-1")), unseal("prod-1"));
     }
