@@ -276,9 +276,9 @@ impl Ownership {
     /// Marks a write as in flight while it runs. If it is cancelled, the mark remains, because the
     /// write may still arrive.
     pub(super) async fn while_writing<T>(&self, write: impl Future<Output = T>) -> T {
-        self.writing.set(true);
+        let is_nested = self.writing.replace(true);
         let result = write.await;
-        self.writing.set(false);
+        self.writing.set(is_nested);
         result
     }
 

@@ -40,7 +40,7 @@ pub(crate) use self::{
     migration::{after_migration, check_same_source, volume_to_scan},
     mirrors::resolve_mirrors,
     new_volume::role_for,
-    next::{Act, Attempt, Decision, Memory, next},
+    next::{Act, Attempt, Backup, Decision, Memory, next},
     origin::{rebind_roles, volume_to_compare},
     pins::check_unchanged,
     plan::{Plan, Proposal, kept_cluster, propose},

@@ -725,7 +725,7 @@ fn a_restore_counts_as_applied_only_once_its_marker_is_gone() {
     let mut case = running();
     let upload = case.at(|it| *it == Step::Upload);
     let saved = Memory {
-        has_saved: true,
+        backup: Backup::Taken,
         has_marked: true,
         ..Memory::default()
     };

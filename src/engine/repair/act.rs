@@ -81,7 +81,11 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                 Act::HideSelfInit => self.api(kube.hide_self_init(WriteMode::Real)).await?,
                 Act::ShowSelfInit => self.api(kube.show_self_init()).await?,
                 Act::Save { from, is_required } => {
-                    return match Box::pin(self.save(pod(from), repair, view)).await {
+                    let saved = Box::pin(self.save(pod(from), repair, view)).await;
+                    if let (Ok(saved), true) = (&saved, is_required) {
+                        self.report_unsaved(pod(from)?, saved).await;
+                    }
+                    return match saved {
                         Err(error) if !is_required => {
                             self.warn(format!(
                                 "{from} sent no snapshot, so only its files are kept: {error}"
@@ -248,7 +252,7 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         self.root.borrow().clone()
     }
 
-    async fn save(
+    pub(super) async fn save(
         &self,
         from: Result<&Pod, PortError>,
         repair: &Repair,
@@ -280,6 +284,22 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             .await?;
         self.has_saved.set(true);
         Ok(repair.with_backup(backup))
+    }
+
+    /// Names the entries that the leader has applied since the last backup of `repair`.
+    pub(super) async fn report_unsaved(&self, leader: &Pod, repair: &Repair) {
+        let applied = self.ports().nodes.probe(leader).await.applied_index();
+        let last = repair.later_backups.last().or(repair.backup.as_ref());
+        if let Some((backup, applied)) = last
+            .zip(applied)
+            .filter(|(it, applied)| *applied > it.index)
+        {
+            self.warn(format!(
+                "{} lacks the Raft entries {} to {applied}, which were written after it was taken",
+                backup.file,
+                backup.index + 1
+            ));
+        }
     }
 
     /// Returns the record with what the operation has shown.

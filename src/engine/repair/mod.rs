@@ -27,7 +27,7 @@ use crate::{
     decide::{
         diagnosis::stall,
         facts::unseal,
-        repair::{Act, Attempt, Decision, Memory, View, containment, next},
+        repair::{Act, Attempt, Backup, Decision, Memory, View, containment, next},
         run_choice::Refusal,
     },
     event::EventKind,
@@ -35,7 +35,7 @@ use crate::{
         advice::next_step::NextStep,
         fact::Fact,
         observation::Observation,
-        repair::{Event, FileOperation, Goal, Repair, Request, Scan, Step},
+        repair::{Event, FileOperation, Goal, Repair, Request, SMALL_SNAPSHOT, Scan, Step},
         run::{halt::Halt, record::RunRecord},
     },
     ports::{
@@ -377,7 +377,11 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
         let contents = snapshot.map_or_default(|it| it.contents.clone());
         let mut memory = Memory {
             contents,
-            has_saved: self.has_saved.get(),
+            backup: match snapshot {
+                Some(it) if it.record.bytes > SMALL_SNAPSHOT.into() => Backup::Postponed,
+                _ if self.has_saved.get() => Backup::Taken,
+                _ => Backup::Due,
+            },
             has_marked: self.has_marked.get(),
             options: self.settings.request.options.clone(),
             ..Memory::default()
@@ -391,6 +395,9 @@ impl<'a, K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'a, K, B, C> {
             self.root.take();
         }
         loop {
+            // An upload adds its backup to the record.
+            let stored = self.stored.borrow().clone();
+            let repair = stored.as_ref().unwrap_or(repair);
             let view = self.gate.observe(self.clock, self.view(Some(repair))).await;
             memory.temporary = self.root.borrow().as_ref().map(|it| it.seal);
             if let Some(last) = &mut memory.last {

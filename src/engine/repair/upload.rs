@@ -8,23 +8,23 @@ use secrecy::SecretString;
 use super::{POLL, Repairer, inspect::Findings};
 use crate::{
     decide::{
-        repair::{Act, Decision, Memory, View, check_upload, next, staged_upload_time},
+        repair::{Act, Backup, Decision, Memory, View, check_upload, next, staged_upload_time},
         run_choice::Refusal,
     },
     engine::{Kube, lease::Ownership},
     model::{
         kubernetes::workload::Pod,
-        repair::{Event, Goal, Repair, SealKey},
+        repair::{Event, Goal, Repair, SMALL_SNAPSHOT, SealKey, Step},
     },
     ports::{
         BaoNodes, Clock, PortError,
-        repair::{RepairNodes, StagedUpload, TRANSFER},
+        repair::{RecordWrite, RepairNodes, StagedUpload, TRANSFER},
         within,
     },
 };
 
-/// The size of the request that measures the upload speed. A smaller snapshot is not measured.
-const SAMPLE_BYTES: u32 = 4 << 20;
+/// The size of the request that measures the upload speed.
+const SAMPLE_BYTES: u32 = SMALL_SNAPSHOT;
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(25);
 /// How long a finished copy is kept while the cluster is not ready for it.
 const CONFIRMATION: Duration = Duration::from_secs(30);
@@ -126,6 +126,36 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
         })
     }
 
+    /// Takes the backup that was postponed, and returns the record that has it.
+    async fn save_last(
+        &self,
+        leader: &Pod,
+        repair: &Repair,
+        memory: &Memory,
+        lease: &Ownership,
+    ) -> Result<Option<Repair>, PortError> {
+        if memory.backup != Backup::Postponed || repair.step() != Some(&Step::Upload) {
+            return Ok(None);
+        }
+        self.notify(Event::Waiting {
+            why: "saving the current data, now that the upload is ready".to_owned(),
+            advice: Vec::new(),
+        });
+        let view = self.view(Some(repair)).await;
+        let saved = Box::pin(self.save(Ok(leader), repair, &view)).await;
+        // No server has received anything, so this counts as a refusal.
+        let mut saved = saved.map_err(|error| match error {
+            PortError::Conflict { .. } => error,
+            _ => PortError::Invalid(format!("cannot save the current data first: {error}")),
+        })?;
+        if repair.backup.is_some() {
+            // The number of these steps gives each backup another name.
+            saved = saved.preceded_by([Step::Save]).advanced();
+        }
+        self.write_record(RecordWrite::Store(&saved), lease).await?;
+        Ok(Some(saved))
+    }
+
     pub(super) async fn upload(
         &self,
         leader: &Pod,
@@ -162,9 +192,32 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
                 seal,
                 flags: &self.nodes.flags_in(&leader.pod.name),
             };
-            let token = Box::pin(self.confirm_upload(leader, repair, memory, lease));
+            let token = Box::pin(async {
+                let saved = self.save_last(leader, repair, memory, lease).await?;
+                let token = self.confirm_upload(leader, repair, memory, lease).await?;
+                if let Some(saved) = &saved {
+                    self.report_unsaved(leader, saved).await;
+                }
+                Ok(token)
+            });
             return self.kube.upload_from_pod(&upload, pieces, token).await;
         }
+        let saved = Box::pin(self.save_last(leader, repair, memory, lease)).await?;
+        if saved.is_some() {
+            Box::pin(self.confirm_upload(leader, repair, memory, lease)).await?;
+        }
+        // The server applies nothing before it has the last piece.
+        let pieces = pieces
+            .zip(stream::iter((0..size.div_ceil(PIECE)).rev()))
+            .then(|(piece, left)| {
+                let saved = saved.as_ref().filter(|_| left == 0);
+                async move {
+                    if let Some(saved) = saved {
+                        Box::pin(self.report_unsaved(leader, saved)).await;
+                    }
+                    piece
+                }
+            });
         let upload = self.nodes.upload(leader, size, pieces, seal, root.as_ref());
         within(self.clock, TRANSFER, upload).await
     }

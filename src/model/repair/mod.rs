@@ -199,12 +199,19 @@ impl Request {
                 .to_string()
         };
         let name = self.options.backup.clone().unwrap_or_else(default);
+        if repair.backup.is_none() && repair.later_backups.is_empty() {
+            return name;
+        }
         match repair.completed().filter(|it| **it == Step::Save).count() {
             0 => name,
             earlier => format!("{name}.{}", earlier + 1),
         }
     }
 }
+
+/// A snapshot of up to this size is uploaded at once. A larger one is first measured, or copied to the leader's
+/// pod. Clients write meanwhile, so its backup is postponed until then.
+pub(crate) const SMALL_SNAPSHOT: u32 = 4 << 20;
 
 /// A verified snapshot file.
 #[derive(Debug, Clone, PartialEq, Eq)]

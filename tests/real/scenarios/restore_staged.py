@@ -14,10 +14,13 @@ from .chart_case import FROM, Entry, installed
 from .operator_case import operated_cluster
 from .printed_role import printed_role
 from .repair_case import Case
+from .rest import pod_uids
 
 # The transfer takes 40 s, and the listener allows 30 s.
 _MEGABYTES, _MEGABITS = 50, 10
 _TEXT, _LATER = "in the snapshot", "written later"
+# Nothing listens on this port of the pod.
+_OTHER_SERVER = "BAO_ADDR=http://127.0.0.2:1"
 
 
 def _copies(case: Case, skipped: int | None = None) -> list[str]:
@@ -62,6 +65,29 @@ def over_slow_link(ctx: Context, *flags: str, **values: Any) -> Entry:
     case.check_whole(_TEXT, denied)
     check(not _copies(case), "a copy is left")
     return entry(FROM, FROM, case.runs, replicas=case.cluster.shape.replicas, kills=case.kills)
+
+
+def late_write(ctx: Context) -> Entry:
+    """The backup has what a client writes during the copy, and no request goes to the pod's BAO_ADDR."""
+    cluster = installed(ctx, replicas=1, http_readiness=True)
+    ctx.stack.kubectl("-n", cluster.namespace, "set", "env", "statefulset", cluster.name, _OTHER_SERVER)
+    old = cluster.delete_pod(0)
+    until(lambda: pod_uids(cluster).get("prod-0", old) != old, 60, "the pod is replaced")
+    case = Case(ctx, cluster.wait())
+    file, denied = _prepare(case)
+    backup = ctx.workdir / "backup.snap"
+    with (
+        printed_role(ctx, "--for", "restore") as role,
+        slow_link(ctx.stack, role, 20, _MEGABITS) as (_, case.kubeconfig),
+    ):
+        run = _start(case, file, "--backup", str(backup))
+        case.store("written during the copy")
+        run.finish(seconds=600)
+    case.check_whole(_TEXT, denied)
+    case.kubeconfig = None
+    case.start(*case.words("restore", backup)).finish(seconds=600)
+    check(case.read() == "written during the copy", "the backup lacks the last write")
+    return entry(FROM, FROM, case.runs, replicas=1)
 
 
 def onto_empty_volume(ctx: Context) -> Entry:
@@ -117,6 +143,7 @@ def with_operator(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("restore-slow-link", Stage.REPAIR, "a restore over a slow link", partial(over_slow_link, tls=True)),
+    Scenario("restore-slow-link-late-write", Stage.REPAIR, "a client writes during the copy", late_write),
     Scenario("restore-slow-link-empty", Stage.REPAIR, "the same onto an empty volume", onto_empty_volume),
     Scenario("restore-slow-link-disturbed", Stage.REPAIR, "the same with faults during the copy", disturbed),
     Scenario(

@@ -100,6 +100,16 @@ pub(crate) struct Attempt {
     pub(crate) age: Duration,
 }
 
+/// The snapshot of the current data that this process takes before an upload.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Backup {
+    #[default]
+    Due,
+    Taken,
+    /// The upload itself takes it, after its slow preparations.
+    Postponed,
+}
+
 /// State that is not stored in the record, and is lost if another process continues the repair.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Memory {
@@ -111,8 +121,7 @@ pub(crate) struct Memory {
     /// The leader's Raft index at the previous poll.
     pub(crate) committed: Option<u64>,
     pub(crate) contents: Contents,
-    /// Whether this process has saved a snapshot of the current data.
-    pub(crate) has_saved: bool,
+    pub(crate) backup: Backup,
     /// Whether this process created the marker, which is then far from its expiry.
     pub(crate) has_marked: bool,
     /// Whether this process has given up writing the marker of a quorum recovery.

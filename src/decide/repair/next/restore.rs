@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{Act, Decision, Grace, Pass, SETTLE, store};
+use super::{Act, Backup, Decision, Grace, Pass, SETTLE, store};
 use crate::{
     decide::{
         facts::cluster_ids,
@@ -32,6 +32,7 @@ impl Pass<'_> {
             return store(self.repair.skipped());
         }
         match plan::may_upload(self.view) {
+            Ok(_) if self.memory.backup == Backup::Postponed => Decision::Done,
             Ok(leader) => Decision::Finish(Act::Save {
                 from: leader.pod.name.clone(),
                 is_required: true,
@@ -173,7 +174,7 @@ impl Pass<'_> {
             (Decision::Act(_), Err(why)) => Decision::Wait(why),
             // Take a fresh backup before the upload if this process has not taken one. The cluster
             // may have accepted writes since an earlier process took the last one.
-            (Decision::Act(_), _) if !self.memory.has_saved => {
+            (Decision::Act(_), _) if self.memory.backup == Backup::Due => {
                 store(self.repair.preceded_by([Step::Save]))
             }
             (decision, _) => decision,
