@@ -52,12 +52,33 @@ fn literal(text: &str) -> String {
     text.replace("{{", r#"{{ "{{" }}"#)
 }
 
-/// The lines that add an init container for the Raft directory to the template's, if the server needs one.
+/// The lines that set the template's init containers, if the one for the Raft directory must be added or removed.
+/// To the chart's admission policy, it proves that the server is on Raft.
 fn init_containers(set: &StatefulSet, store: &Store) -> Option<String> {
     const NAME: &str = "raft-directory";
     let server = statefulsets::server(set)?;
+    // Helm replaces a list as a whole.
+    let present = set
+        .spec
+        .template
+        .spec
+        .as_ref()?
+        .init_containers
+        .iter()
+        .flatten();
+    let (earlier, mut containers): (Vec<_>, Vec<_>) = present.partition(|it| it.name == NAME);
+    let list = |containers: &[&Container]| {
+        let items = serde_yaml::to_string(&containers).ok()?;
+        Some(format!(
+            "  extraInitContainers:\n{}",
+            textwrap::indent(&items, "    ")
+        ))
+    };
+    if store.kind != StoreKind::Raft {
+        return list(&containers).filter(|_| !earlier.is_empty());
+    }
     let version = image::tag(server.image.as_deref()?).and_then(|it| it.parse::<Version>().ok());
-    if store.kind != StoreKind::Raft || version.is_some_and(|it| it.line() >= (2, 7)) {
+    if version.is_some_and(|it| it.line() >= (2, 7)) {
         return None;
     }
     let mounts = server.volume_mounts.iter().flatten();
@@ -85,23 +106,11 @@ fn init_containers(set: &StatefulSet, store: &Store) -> Option<String> {
         security_context: server.security_context.clone(),
         ..Container::default()
     };
-    // Helm replaces a list as a whole.
-    let others = set
-        .spec
-        .template
-        .spec
-        .as_ref()?
-        .init_containers
-        .iter()
-        .flatten();
-    let mut text = format!(
-        "  # Before 2.7, OpenBao needs {NAME} to start on a new volume.\n  extraInitContainers:\n"
-    );
-    for container in others.filter(|it| it.name != NAME).chain([&own]) {
-        let item = serde_yaml::to_string(&[container].as_slice()).ok()?;
-        text.push_str(&textwrap::indent(&item, "    "));
-    }
-    Some(text)
+    containers.push(&own);
+    Some(format!(
+        "  # Before 2.7, OpenBao needs {NAME} to start on a new volume.\n{}",
+        list(&containers)?
+    ))
 }
 
 /// Returns a values file with the configuration as a block scalar, if YAML allows its characters there.
@@ -213,7 +222,7 @@ mod tests {
                 names("2.7.2", "raft:/data/raft"),
                 names("2.6.2", "file:/data")
             ),
-            (None, None)
+            (None, Some(json!(["own"])))
         );
     }
 
