@@ -341,7 +341,7 @@ problems! {
         "Finish the repair. If it was cancelled, [replace the member](../guides/repair.md#replace-a-member).";
     VolumeFull "volume-full" Error false,
         "A server logs that its Raft volume has no space left.",
-        "[Expand the claim](../guides/maintenance.md#grow-the-volumes), or remove files other than `vault.db`, `raft/` and `node-id`.";
+        "[Expand the claim](../guides/maintenance.md#grow-the-volumes), or remove files other than `vault.db`, `raft/`, `node-id` and `baoctl-*`.";
     SealKeyMissing "seal-key-missing" Error false,
         "The static seal no longer lists the key that encrypts the data.",
         "Restore that key and its ID in the seal's configuration, then restart the pod.";

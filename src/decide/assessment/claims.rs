@@ -89,6 +89,48 @@ pub(super) fn add_unused(assessment: &mut Assessment, context: Context<'_>) {
         .push(Problem::new(ProblemId::UnusedClaims, message).steps([rename]));
 }
 
+/// Removes the advice to delete an unsealed server's pod while another problem shows that it would not return.
+pub(super) fn withhold_deletions(assessment: &mut Assessment, context: Context<'_>) {
+    use ProblemId::{
+        PendingIrreversible, SealChange, ServiceMissing, StorageChange, TemplateCannotStart,
+    };
+    let obstacles = [
+        StorageChange,
+        SealChange,
+        ServiceMissing,
+        TemplateCannotStart,
+        PendingIrreversible,
+    ];
+    let Some(obstacle) = obstacles
+        .into_iter()
+        .find(|it| assessment.problem(*it).is_some())
+    else {
+        return;
+    };
+    let is_unsealed = |name: &String| {
+        context
+            .observed
+            .node(&PodName(name.clone()))
+            .is_some_and(NodeView::is_unsealed)
+    };
+    let deletes_server = |it: &Command| {
+        it.args.windows(2).any(|it| it == ["delete", "pod"]) && it.args.iter().any(is_unsealed)
+    };
+    let others = assessment
+        .problems
+        .iter_mut()
+        .filter(|it| !obstacles.contains(&it.id));
+    for step in others.flat_map(|it| &mut it.next_steps) {
+        if step.command.as_ref().is_some_and(deletes_server) {
+            *step = NextStep::note(format!(
+                "Resolve {} first, because a new pod would be affected by it. Then run baoctl \
+                 status again",
+                obstacle.entry().name
+            ));
+        }
+    }
+}
+
 impl Assessment {
     /// The steps that are safe to follow now.
     pub(crate) fn permitted(&self, steps: &[NextStep]) -> Vec<NextStep> {

@@ -111,7 +111,10 @@ impl Context<'_> {
         // The claims of other servers show that an earlier release had data.
         let has_claims =
             |set| !absent_servers::with_volumes(set, &self.evidence.inventory).is_empty();
-        if !self.was_never_initialized() || self.observed.voters.known().is_some_and(has_claims) {
+        if !self.was_never_initialized()
+            || self.observed.voters.known().is_some_and(has_claims)
+            || assessment.problem(ProblemId::UnusedClaims).is_some()
+        {
             return;
         }
         let step = "If the cluster is new, initialize its first server with `bao operator init`, \

@@ -242,7 +242,7 @@ impl<'a> Context<'a> {
         let logged = server_log::unwritable_volume(self.log(name))?;
         let problem = if logged.cause == LogCause::FullVolume {
             let fix = "Expand its PersistentVolumeClaim, or remove files such as audit logs. Keep \
-                       vault.db, raft/ and node-id. The server then continues";
+                       vault.db, raft/, node-id and baoctl-*. The server then continues";
             Problem::new(
                 ProblemId::VolumeFull,
                 format!("the Raft volume of {name} is full"),

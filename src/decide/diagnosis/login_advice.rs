@@ -76,7 +76,7 @@ pub(crate) fn for_own_account(failure: &LoginFailure, user: &str) -> Option<Vec<
             configure.arg("kubernetes_host=https://kubernetes.default.svc"),
         ),
         (
-            "To create baoctl's policy, with an administrator's token",
+            "To create the policy baoctl, or replace it, with an administrator's token",
             Command::new("sh", "-c")
                 .arg("baoctl rbac --openbao-policy | bao policy write baoctl -"),
         ),
@@ -95,10 +95,6 @@ pub(crate) fn for_own_account(failure: &LoginFailure, user: &str) -> Option<Vec<
             "If the method has another path, pass --auth-mount instead",
         ),
         Refusal::NoRole => (2, "If the role has another name, pass --auth-role instead"),
-        Refusal::OtherAccount => (
-            3,
-            "If other clients use that role, pass another with --auth-role instead",
-        ),
         _ => return Some(after_refusal(*cause, attempt)),
     };
     let set_up = set_up.into_iter().skip(first);

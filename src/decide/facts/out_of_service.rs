@@ -54,7 +54,10 @@ pub(crate) fn taint<'a>(description: &str, nodes: impl IntoIterator<Item = &'a s
         .args(nodes)
         .arg("node.kubernetes.io/out-of-service=nodeshutdown:NoExecute");
     NextStep::run(
-        format!("{description}. Remove this taint from a node that returns"),
+        format!(
+            "{description}. This deletes every pod on the node. Remove this taint from a node \
+             that returns"
+        ),
         command,
     )
 }

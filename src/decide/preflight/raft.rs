@@ -183,9 +183,11 @@ fn short_lived(
              server.ha.clusterAddr",
         ),
         NextStep::note(
-            "Raft keeps the old addresses, so each server must then join again, one at a time and \
-             the leader last: remove it with `bao operator raft remove-peer`, delete its volume \
-             claim and its pod, and wait until it is a voter",
+            "Raft keeps the old addresses, so each server must then join again. Save a snapshot \
+             first. Then, for one standby at a time, and only while all other voters are healthy: \
+             remove it with `bao operator raft remove-peer`, delete its volume claim and its pod, \
+             which deletes its copy of the data, and wait until it is a voter. Before the \
+             leader's turn, run `bao operator step-down`",
         ),
         NextStep::note(format!(
             "If your pods keep their IP addresses, pass --ignore-check {ID}"

@@ -259,7 +259,8 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let purpose = run.kind().changes_membership().then_some("bluegreen");
     let own = [
         NextStep::run(
-            "To create a token for one upgrade, pipe this policy to `bao policy write baoctl -`",
+            "To create a token for one upgrade, pipe this policy to `bao policy write baoctl -`, \
+             which replaces any policy of that name",
             Command::new(Command::BAOCTL, "rbac --openbao-policy").optional("--for", purpose),
         ),
         NextStep::run(

@@ -65,7 +65,8 @@ pub(crate) fn check_space(
         needed.div_ceil(1024),
     ))
     .hint(format!(
-        "Expand the volume, or remove the baoctl-* directories of earlier repairs from {}",
+        "Expand the volume, or remove the baoctl-* directories of earlier repairs from {}. They \
+         can be the only copy of the data that those repairs replaced",
         volume.path
     )))
 }

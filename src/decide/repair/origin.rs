@@ -65,7 +65,7 @@ pub(crate) fn rebind_roles(snapshot: &Contents, cluster: &Cluster, before: &View
         let command =
             Command::new("bao", "write").arg(format!("auth/jwt-operator/role/{}", it.role));
         NextStep::run(
-            format!("To correct {}", it.role),
+            format!("To replace the binding of {}", it.role),
             command.arg("role_type=jwt").arg(&it.setting),
         )
     };

@@ -102,7 +102,8 @@ pub(crate) fn choose_on_any_storage(
                 Refusal::new(format!("the run record cannot be read: {why}"))
                     .hint("If a newer baoctl started the run, resume it with that version")
                     .run(
-                        "To discard the record",
+                        "To discard the record, with the old version and the snapshot that a \
+                         rollback needs",
                         refusal::remove_record_command(cluster),
                     ),
             );

@@ -117,8 +117,17 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
         id.strip_prefix(&format!("{}-", set.name))
             .is_some_and(|ordinal| ordinal.parse::<u32>().is_ok())
     };
+    // Of two members with the address of a running pod, either can be the live one.
+    let has_pod = |id: &String| {
+        let mut pods = membership
+            .voters()
+            .filter(|it| it.id == *id)
+            .filter_map(|it| it.pod.as_ref());
+        pods.any(|it| observed.pod(it).is_some())
+    };
     strangers(membership, observed)
         .into_iter()
+        .filter(|id| !has_pod(id))
         .map(|id| {
             let was_a_pod = observed.workloads().any(|set| was_of(&id, set));
             let what = if was_a_pod {
@@ -127,7 +136,10 @@ pub(crate) fn removal_steps(membership: &Membership, observed: &Observation) -> 
                 "matches no pod of this StatefulSet"
             };
             let command = members::removal(&id);
-            NextStep::run(format!("To remove the voter {id}, which {what}"), command)
+            NextStep::run(
+                format!("Only if its server is gone for good, remove the voter {id}, which {what}"),
+                command,
+            )
         })
         .collect()
 }
