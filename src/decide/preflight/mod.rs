@@ -75,7 +75,8 @@ use crate::model::{
     assessment::Assessment,
     check::{
         CheckId,
-        finding::{Finding, Verdict},
+        finding::{self, Finding, Verdict},
+        missing_flag::MissingFlag,
         waiver::Waiver,
     },
     fact::Fact,
@@ -148,7 +149,8 @@ pub(crate) fn check(intent: &Intent, run: &RunRecord, is_resumed: bool, survey: 
         survey: &without_disproved_settings(survey),
         assessment: &assess(&observed, &survey.evidence),
     };
-    let findings = evaluate(preflight);
+    let mut findings = evaluate(preflight);
+    add_with_named_flags(preflight, &mut findings);
     let restart = preflight.restart();
     let trial = match restart {
         Restart::None => None,
@@ -159,6 +161,31 @@ pub(crate) fn check(intent: &Intent, run: &RunRecord, is_resumed: bool, survey: 
         restart,
         trial,
     }
+}
+
+/// `preflight -f` only names the flags that the upgrade will need. This adds what then stops the upgrade.
+fn add_with_named_flags(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) {
+    let passed = findings.iter().filter(|it| !it.verdict.stops());
+    let named = passed
+        .flat_map(|it| &it.missing_flags)
+        .filter_map(|it| match it {
+            MissingFlag::AllowDowntime => Some(Waiver::AllowDowntime),
+            MissingFlag::WaitForUnseal => Some(Waiver::WaitForUnseal),
+            MissingFlag::IgnoreCheck(id) => Some(Waiver::IgnoreCheck(*id)),
+            _ => None,
+        });
+    let mut intent = preflight.intent.clone();
+    intent.waivers.extend(named);
+    if !intent.subject.has_manifests() || intent.waivers == preflight.intent.waivers {
+        return;
+    }
+    let mut later = evaluate(&Preflight {
+        intent: &intent,
+        ..*preflight
+    });
+    let has_stopped = |id| findings.iter().any(|it| it.id == id && it.verdict.stops());
+    later.retain(|it| it.verdict.stops() && !has_stopped(it.id));
+    finding::update(findings, later);
 }
 
 fn without_disproved_settings(survey: &Survey) -> Survey {
