@@ -155,7 +155,7 @@ impl Proposal {
     }
 
     /// Compares each pod with the proposed one.
-    pub(super) async fn compare<C: Clock + 'static>(
+    pub(super) async fn compare<C: Clock + Clone + 'static>(
         &mut self,
         kubernetes: &KubeSession<C>,
         observed: &Observation,
@@ -172,7 +172,7 @@ impl Proposal {
         if let Ok(Some(live)) = kubernetes.first_reads.read(&kubernetes.clock, live).await {
             Rc::make_mut(objects).merge(&live);
         }
-        let server = || kubernetes.kube.server();
+        let server = || async { kubernetes.with_deadlines().server().await };
         if let Ok((version, _)) = kubernetes.first_reads.read(&kubernetes.clock, server).await {
             Rc::make_mut(objects).discard_unknown_fields(&version);
         }

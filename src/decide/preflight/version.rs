@@ -61,7 +61,8 @@ pub(super) fn behavior(preflight: &Preflight<'_>) -> Finding {
         Fact::Known(true) => (Verdict::Fail, "the cluster stores such a backup".to_owned()),
         Fact::Unknown(why)
             if affects_key_backups(preflight.intent, preflight.run, preflight.resuming)
-                && !read_only::applies(preflight) =>
+                && !read_only::applies(preflight)
+                && !preflight.survey.login_deferred =>
         {
             (
                 Verdict::Unknown,

@@ -461,7 +461,7 @@ impl<'a> Selection<'a> {
         let used = used.filter(|volume| containers().any(|it| mounts(it, &volume.name)));
         let volumes = used.map(|it| {
             if is_harmless(it) {
-                json!(named(&self.whole["volumes"], &it.name))
+                named(&self.whole["volumes"], &it.name).map_or_else(|| json!(it), Value::clone)
             } else {
                 empty(&it.name)
             }
