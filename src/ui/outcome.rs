@@ -380,7 +380,11 @@ mod tests {
         };
         let begun = "vault/prod runs 2.7.2 (previously 2.6.2): the run started at 1970-01-01 \
                      00:16:40Z, 325 s ago; this command:";
-        result.pods = vec![pod(0), pod(5000), pod(0)];
+        let other = |name: &str| PodResult {
+            pod: PodName(name.into()),
+            ..pod(0)
+        };
+        result.pods = vec![other("prod-0"), pod(5000), other("prod-1"), pod(0)];
         result.replaced = Some([PodName("prod-2".into())].into());
         assert_eq!(
             title(&result),
@@ -388,7 +392,7 @@ mod tests {
         );
         assert_eq!(
             so_far(&result).pop().as_deref(),
-            Some("completed pods: prod-2")
+            Some("completed pods: prod-0, prod-2, prod-1")
         );
         result.pods = vec![pod(0)];
         result.replaced = Some(BTreeSet::new());

@@ -27,6 +27,11 @@ const SUITE: &[(&str, &str)] = &[
         "IgnoresRevertedCommit",
         "no_server_leads_with_a_commit_that_was_reverted_before_its_check",
     ),
+    ("KeepsWaivers", "a_waiver_does_not_cover_a_later_commit"),
+    (
+        "UnknownLeaderIsRecovery",
+        "a_commit_is_checked_although_the_leader_is_unknown_during_the_checks",
+    ),
 ];
 
 /// Runs the `named` bugs, or all if none is named. Returns whether each fails a test that passes without it.

@@ -694,3 +694,22 @@
     written_at: self.changed,
   wrong: |
     written_at: self.changed.filter(|_| !bugs::has(Bug::IgnoresRevertedCommit)),
+
+- file: src/decide/preflight/waivers.rs
+  rule: |
+    Waiver::IgnoreCheck(_) if self.undoes_change() => true,
+  wrong: |
+    Waiver::IgnoreCheck(_) if self.undoes_change() || bugs::has(Bug::KeepsWaivers) => true,
+
+- file: src/decide/preflight/doubt.rs
+  rule: |
+    && (!leadership::is_unknown(observed)
+  wrong: |
+    && (!leadership::is_unknown(observed) || bugs::has(Bug::UnknownLeaderIsRecovery)
+
+- file: src/decide/safety/checked_input.rs
+  rule: |
+    disturbs && world.run.lacks_checks && leadership::followed(observed).is_some();
+  wrong: |
+    disturbs && world.run.lacks_checks && leadership::followed(observed).is_some()
+        && !bugs::has(Bug::UnknownLeaderIsRecovery);

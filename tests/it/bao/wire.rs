@@ -164,7 +164,8 @@ async fn a_probe_stops_after_the_first_connection_failure() {
     let script = Script::default();
     script.then([Reply::Broken]);
     let view = by_token(&script).probe(&pod(0)).await;
-    assert_eq!(view, NodeView::unknown("no response: connection reset"));
+    let why = PortError::no_answer("connection reset");
+    assert_eq!(view, NodeView::unknown(why));
     assert_eq!(script.seen().len(), 1);
 }
 

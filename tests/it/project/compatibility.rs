@@ -208,7 +208,8 @@ fn fleet_event_fields_are_kept() {
 fn a_new_record_field_is_safe_to_ignore_or_raises_the_version() {
     // List a new field (as ".name") if a release can safely ignore it, or if every
     // record that has it is written with a higher `v`.
-    const IGNORED_BY_ALL: [&str; 0] = [];
+    // Without these, a release asks about a doubt again, and applies its own checks.
+    const IGNORED_BY_ALL: [&str; 3] = [".acceptedDoubts", ".lacksChecks", ".pendingSpec"];
     let [released, now] =
         schemas("event").map(|schema| promises(&schema, &schema["$defs"]["RunRecord"], ""));
     assert!(now.contains(r#".target.image is "string""#));

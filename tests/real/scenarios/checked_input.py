@@ -29,7 +29,7 @@ def _liveness(*command: str) -> dict[str, Any]:
     return {"livenessProbe": {"enabled": True, "execCommand": command}}
 
 
-def _refusal(pipeline: Pipeline, *flags: str) -> str:
+def refusal(pipeline: Pipeline, *flags: str) -> str:
     pods = pod_uids(pipeline.cluster)
     error = str(pipeline.upgrade(*flags).finish(REFUSED).result["error"])
     check(pod_uids(pipeline.cluster) == pods, f"a server was replaced: {error}")
@@ -58,14 +58,14 @@ def whole_pod(ctx: Context) -> Entry:
     )
     for values, cause in mistakes:
         cluster.helm_upgrade(**values)
-        check(cause in (error := _refusal(pipeline, DOWNTIME)), error)
+        check(cause in (error := refusal(pipeline, DOWNTIME)), error)
         cluster.helm_upgrade(**{name: getattr(good, name) for name in values})
     check(
         "helper cannot be pulled" in (answer := pipeline.gate(replace(good, **mistakes[1][0]), expect=REFUSED)), answer
     )
 
     alive = _liveness("/bin/sh", "-c", "bao status -tls-skip-verify")
-    cluster.helm_upgrade(init_containers=_container(), server=alive)
+    cluster.helm_upgrade(server=alive)
     run, ports = pipeline.upgrade(DOWNTIME), set()
     while run.running and not run.saw(done("begin")):
         tables = _exec(ctx, POD, "cat /proc/net/tcp /proc/net/tcp6", check=False).stdout.splitlines()
@@ -84,7 +84,7 @@ def survives_restart(ctx: Context) -> Entry:
     pipeline = new_pipeline(ctx, "--unattended", replicas=1)
     cluster, pods = pipeline.cluster, pod_uids(pipeline.cluster)
     cluster.helm_upgrade(resources={"requests": {"cpu": "100"}})
-    check("Insufficient cpu" in (error := _refusal(pipeline, DOWNTIME)), error)
+    check("Insufficient cpu" in (error := refusal(pipeline, DOWNTIME)), error)
 
     def is_backing_off() -> bool:
         _exec(ctx, "prod-0", "kill -9 $(pidof bao)", check=False)
@@ -92,7 +92,7 @@ def survives_restart(ctx: Context) -> Entry:
         return bool(status["restartCount"] >= 3 and "running" not in status["state"])
 
     until(is_backing_off, 240, "the server waits for its next start", every=2)
-    check("Insufficient cpu" in (error := _refusal(pipeline, DOWNTIME)), error)
+    check("Insufficient cpu" in (error := refusal(pipeline, DOWNTIME)), error)
     cluster.helm_upgrade(resources={"requests": {"cpu": "50m"}})
     cure = pipeline.upgrade(DOWNTIME).finish()
     check("did not serve" in str(cure.result["warnings"]) and pod_uids(cluster) != pods, cure.stdout[-2000:])
@@ -166,7 +166,7 @@ def beyond_standbys(ctx: Context) -> Entry:
     cluster = pipeline.cluster
     good, pods = cluster.values, pod_uids(cluster)
     cluster.helm_upgrade(server=_liveness("/bin/sh", "-c", "curl localhost:8200"))
-    check("exits with code 127" in (error := _refusal(pipeline)), error)
+    check("exits with code 127" in (error := refusal(pipeline)), error)
     halt = pipeline.upgrade("--no-trial").finish(_HALTED).result["halt"]
     check(len(pod_uids(cluster).items() - pods.items()) == 1, f"more than one pod has the probe: {halt}")
     cluster.helm_upgrade(server=None)
@@ -175,7 +175,7 @@ def beyond_standbys(ctx: Context) -> Entry:
 
     cluster.helm_upgrade(extra_config=good.extra_config + BAD_AUDIT_DEVICE)
     with quota(ctx, {"pods": "3"}):
-        error = _refusal(pipeline)
+        error = refusal(pipeline)
         check("only a leader" in error and "pass --no-trial" in error and "--ignore-check" not in error, error)
     step_downs = 0
     for _ in range(2):

@@ -15,7 +15,7 @@ from .chart_case import FROM, TO, Entry
 from .everyday import check_applied, new_pipeline
 from .rest import pod_uids
 from .seals import stanza
-from .trial_case import DOWNTIME, audit_file
+from .trial_case import DOWNTIME, REFUSED, audit_file
 
 
 def _secret(name: str, **content: Any) -> dict[str, Any]:
@@ -93,10 +93,16 @@ def all_applied(ctx: Context, replicas: int) -> Entry:
         for name, values in _changes(ctx, cluster, cloud):
             pods = pod_uids(cluster)
             # With three servers, the scenario is long enough without a second trial of each change.
+            flags = []
             if replicas == 1:
-                pipeline.gate(replace(cluster.values, **values))
+                # No trial runs these programs, and an only server stays down if one of them fails.
+                if values.keys() & {"extra_containers", "init_containers"}:
+                    pipeline.gate(replace(cluster.values, **values), expect=REFUSED)
+                    flags = ["--ignore-check", "config.untested"]
+                pipeline.gate(replace(cluster.values, **values), *flags)
+                flags.append(DOWNTIME)
             cluster.helm_upgrade(**values)
-            runs.append(pipeline.upgrade(*[DOWNTIME] * (replicas == 1)).finish())
+            runs.append(pipeline.upgrade(*flags).finish())
             check(not pod_uids(cluster).items() & pods.items(), f"a server lacks {name}")
             check_applied(cluster)
             ctx.say(f"  {name}: applied in {runs[-1].seconds:.0f} s")

@@ -184,7 +184,7 @@ fn a_run_does_not_start_if_its_pod_was_replaced_during_the_checks() {
     assert!(result.message.is_some_and(|it| it.contains("already runs")));
 }
 
-fn edit_server(cluster: &Cluster, edit: impl FnOnce(&mut Value)) {
+pub(super) fn edit_server(cluster: &Cluster, edit: impl FnOnce(&mut Value)) {
     let mut spec = object(cluster, Kind::StatefulSet, "prod")["spec"]["template"]["spec"].take();
     edit(&mut spec["containers"][0]);
     cluster.edit(

@@ -34,3 +34,4 @@ mod stuck_waits;
 mod take_over;
 mod unattended;
 mod verify;
+mod waivers;

@@ -176,6 +176,10 @@ pub enum Bug {
     UnpinnedConfig,
     /// A run compares only the configuration's contents, which misses a commit that has been reverted.
     IgnoresRevertedCommit,
+    /// A run keeps its waivers for a later commit.
+    KeepsWaivers,
+    /// A leader that cannot be seen makes a change a recovery, whose checks are never repeated.
+    UnknownLeaderIsRecovery,
 }
 
 /// Whether the environment variable `BAOCTL_BUG` enables this bug.
