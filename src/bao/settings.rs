@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
+use serde_json::json;
 
 use super::{
     auth::Jwt, backends::encoded_path, call::data, client::BaoClient, transport::Transport,
@@ -78,6 +79,15 @@ impl<T: Transport, J: Jwt, C: Clock> BaoClient<T, J, C> {
             config => config?,
         };
         Ok(config.token_reviewer_jwt_set.then(|| ReviewerToken {
+            settings: json!([
+                config.kubernetes_host,
+                config.kubernetes_ca_cert,
+                config.disable_local_ca_jwt,
+                config.disable_iss_validation,
+                config.issuer,
+                config.pem_keys
+            ])
+            .to_string(),
             may_servers_review: None,
             is_accepted: false,
             mount: mount.to_owned(),

@@ -16,22 +16,24 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         Some(Fact::Unknown(why)) => {
             Finding::skipped(ID, format!("Kubernetes auth could not be read: {why}"))
         }
-        Some(Fact::Known(tokens)) => match warning(tokens) {
-            Some(warning) => doubt::raise(preflight, warning),
-            None => Finding::pass(
-                ID,
-                if tokens.iter().any(ReviewerToken::may_end_with_pod) {
-                    "an earlier run has accepted the stored reviewer token"
-                } else {
-                    "no Kubernetes auth method stores a reviewer token that can end with a \
-                     server's pod"
-                },
-            ),
-        },
+        Some(Fact::Known(tokens)) => {
+            match warning(tokens, preflight.intent.subject.has_manifests()) {
+                Some(warning) => doubt::raise(preflight, warning),
+                None => Finding::pass(
+                    ID,
+                    if tokens.iter().any(ReviewerToken::may_end_with_pod) {
+                        "an earlier run has accepted the stored reviewer token"
+                    } else {
+                        "no Kubernetes auth method stores a reviewer token that can end with a \
+                         server's pod"
+                    },
+                ),
+            }
+        }
     }
 }
 
-fn warning(tokens: &[ReviewerToken]) -> Option<Finding> {
+fn warning(tokens: &[ReviewerToken], is_proposal: bool) -> Option<Finding> {
     let own = || {
         tokens
             .iter()
@@ -46,12 +48,21 @@ fn warning(tokens: &[ReviewerToken]) -> Option<Finding> {
     );
     let lasting =
         NextStep::note("If it is a long-lived token, accept it. Later runs do not ask again");
-    Some(Finding::warn(ID, message).steps(own().map(removal).chain([lasting])))
+    Some(
+        Finding::warn(ID, message).steps(own().map(|it| removal(it, is_proposal)).chain([lasting])),
+    )
 }
 
 /// A write replaces all settings of the method, so it is printed only if logins are known to work afterwards.
-fn removal(token: &ReviewerToken) -> NextStep {
+fn removal(token: &ReviewerToken, is_proposal: bool) -> NextStep {
     let path = format!("{}config", token.mount);
+    // The manifests can remove the servers' permission.
+    if is_proposal {
+        return NextStep::note(format!(
+            "Keep that token in {path} for now. Without it, logins need server.authDelegator, \
+             which a commit can disable"
+        ));
+    }
     if token.may_servers_review.is_none() {
         return NextStep::note(format!(
             "Do not remove that token from {path} unless the servers' ServiceAccount may create \
@@ -124,16 +135,21 @@ mod tests {
                 authority,
                 issuer: None,
                 has_pem_keys: false,
+                settings: String::new(),
                 may_servers_review,
                 is_accepted,
             }];
-            let command = warning(&tokens)
+            let command = warning(&tokens, false)
                 .map(|it| it.next_steps[0].command.as_ref().map(ToString::to_string));
             assert_eq!(
                 command.as_ref().map(Option::as_deref),
                 expected,
                 "{tokens:?}"
             );
+            let mut steps = warning(&tokens, true)
+                .into_iter()
+                .flat_map(|it| it.next_steps);
+            assert!(steps.all(|it| it.command.is_none()));
         }
     }
 }

@@ -13,6 +13,8 @@ pub(crate) struct ReviewerToken {
     /// The issuer that a login's token must have, if the method verifies it.
     pub(crate) issuer: Option<String>,
     pub(crate) has_pem_keys: bool,
+    /// All settings that OpenBao shows.
+    pub(crate) settings: String,
     /// Whether the servers' ServiceAccount may review tokens. It is `None` if baoctl may not ask.
     pub(crate) may_servers_review: Option<bool>,
     /// Whether a user has accepted the risk of these settings for an earlier run.
@@ -25,8 +27,7 @@ impl ReviewerToken {
 
     /// Identifies these settings in the cluster with this ID.
     pub(crate) fn fingerprint(&self, cluster_id: &str) -> String {
-        let issuer = self.issuer.as_deref().unwrap_or_default();
-        let settings = [cluster_id, &self.mount, &self.host, issuer].join("\n");
+        let settings = [cluster_id, &self.mount, &self.settings].join("\n");
         Sha256::digest(settings)
             .iter()
             .map(|it| format!("{it:02x}"))
