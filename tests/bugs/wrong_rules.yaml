@@ -677,9 +677,9 @@
 
 - file: src/decide/preflight/doubt.rs
   rule: |
-    let gives_up_pod = may_recover(preflight)
+    let gives_up_pod = (may_recover(preflight) || cures_leader(preflight))
   wrong: |
-    let gives_up_pod = may_recover(preflight)
+    let gives_up_pod = (may_recover(preflight) || cures_leader(preflight))
         && !bugs::has(Bug::CuresWithoutEvidence)
 
 - file: src/decide/safety/checked_input.rs

@@ -11,6 +11,7 @@ use crate::{
     model::{
         assessment::{Problem, ProblemId, Severity},
         check::finding::{Finding, Verdict, reported},
+        server::node::NodeView,
     },
 };
 
@@ -18,6 +19,16 @@ use crate::{
 pub(super) fn may_recover(preflight: &Preflight<'_>) -> bool {
     let mut pods = preflight.run.cures.iter();
     pods.any(|it| cure::has_served_on_other_template(it, &preflight.survey.observed))
+}
+
+/// Whether the broken pod still has the active server, as beside a crashing sidecar.
+fn cures_leader(preflight: &Preflight<'_>) -> bool {
+    let mut nodes = preflight
+        .run
+        .cures
+        .iter()
+        .filter_map(|it| preflight.survey.observed.node(it));
+    nodes.any(NodeView::is_active)
 }
 
 /// Whether there is no leader, and waiting would not bring one.
@@ -39,7 +50,7 @@ fn is_known_down(preflight: &Preflight<'_>) -> bool {
 /// Whether the change undoes another one, or the cluster is already down and cannot recover without it.
 pub(super) fn is_recovery(preflight: &Preflight<'_>) -> bool {
     // A proposal has no revision yet that would show a revert, and it stops no pod.
-    let gives_up_pod = may_recover(preflight)
+    let gives_up_pod = (may_recover(preflight) || cures_leader(preflight))
         && !preflight.has_earlier_template()
         && !preflight.intent.subject.is_proposed();
     let is_down = preflight.run.is_cure() || is_known_down(preflight);
