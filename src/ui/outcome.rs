@@ -406,7 +406,7 @@ mod tests {
             title(&result),
             "vault/prod runs 2.7.2 (previously 2.6.2): 1 pod in 25 s, 0 leader changes"
         );
-        result.pods.push(pod(5000));
+        result.pods.push(other("prod-1"));
         assert!(title(&result).contains("1 of 2 pods replaced"));
     }
 }

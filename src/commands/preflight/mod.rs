@@ -353,7 +353,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     let is_selected = |id: CheckId| check_ids::is_selected(id, &arguments.only);
     let passes = |all: &[Finding]| {
         !all.iter()
-            .any(|it| it.verdict.stops() && is_selected(it.id))
+            .any(|it| it.verdict.stops() && is_selected(it.id) && !preflight::recreates_set(it))
     };
     // The guide's upgrade follows at once, and does all this after its own confirmation.
     let may_create = context.screen.is_some()
@@ -395,6 +395,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
         let saved = Box::pin(early_snapshot::check(session, screen, path)).await;
         finding::update(&mut findings, vec![saved]);
     }
+    preflight::withhold_recreation(&mut findings);
     if migrates_seal {
         preflight::seal_migration::add_steps(
             &mut findings,

@@ -297,7 +297,7 @@ impl Proposal {
         let live = live.await;
         Subject::Manifests(ProposedSet {
             replicas: self.workload.replicas,
-            only_adds_claims: matches!(&live, Ok(Some(it)) if objects.only_adds_claims(it)),
+            only_changes_other_claims: matches!(&live, Ok(Some(it)) if objects.only_changes_other_claims(it)),
             immutable_changes: Fact::from(live)
                 .map(|live| live.map_or_default(|it| objects.immutable_changes(&it))),
             is_revert: self.is_revert,

@@ -89,6 +89,40 @@ pub(super) fn add_unused(assessment: &mut Assessment, context: Context<'_>) {
         .push(Problem::new(ProblemId::UnusedClaims, message).steps([rename]));
 }
 
+/// Says why a pod does not return while a lower one lacks a new claim, and how to get it back.
+pub(super) fn explain_missing_pods(assessment: &mut Assessment, context: Context<'_>) {
+    let Some(set) = context.observed.voters.known() else {
+        return;
+    };
+    let Some(first) = set.first_without_claim() else {
+        return;
+    };
+    let is_missing = |ordinal| set.pods.iter().all(|it| it.ordinal != ordinal);
+    let problem = assessment
+        .problems
+        .iter_mut()
+        .find(|it| it.id == ProblemId::Unavailable);
+    if let Some(problem) = problem.filter(|_| (first.ordinal..set.replicas).any(is_missing)) {
+        let why = format!(
+            "Kubernetes recreates no pod above {}, which lacks a new claim. Delete only the \
+             StatefulSet, whose pods keep running",
+            first.pod.name
+        );
+        problem.next_steps = vec![
+            NextStep::run(
+                why,
+                context
+                    .kubectl("delete statefulset")
+                    .arg(&set.name)
+                    .arg("--cascade=orphan"),
+            ),
+            context.apply_values(
+                "Then remove that claim, such as server.auditStorage, from your values",
+            ),
+        ];
+    }
+}
+
 /// Removes the advice to delete an unsealed server's pod while another problem shows that it would not return.
 pub(super) fn withhold_deletions(assessment: &mut Assessment, context: Context<'_>) {
     use ProblemId::{

@@ -154,6 +154,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     seal::add_stage(&mut assessment, context);
     cure::warn_before_unsealing(&mut assessment, context);
     cure::add_steps(&mut assessment, context);
+    claims::explain_missing_pods(&mut assessment, context);
     claims::withhold_deletions(&mut assessment, context);
     assessment.withhold_restarts();
     assessment

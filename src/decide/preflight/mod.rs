@@ -58,7 +58,7 @@ pub(crate) use self::{
     intent::{ExistingFile, Intent, TrialUse},
     occasion::{Restart, Subject},
     problems::without_change,
-    proposal::{ProposedSet, without_restart},
+    proposal::{ProposedSet, recreates_set, withhold_recreation, without_restart},
     version::affects_key_backups,
     without_raft::{restart_offer, withdrawn_offer},
 };

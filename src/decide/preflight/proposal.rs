@@ -23,10 +23,14 @@ use crate::{
         survey::Survey,
     },
 };
+use std::collections::BTreeSet;
 
 const ID: CheckId = CheckId::WorkloadStatefulset;
 /// How many settings the answer names.
 const NAMED: usize = 8;
+const ORPHAN: &str = "--cascade=orphan";
+const KEEP_CLAIMS: &str = "Keep the present server.dataStorage and server.auditStorage in your \
+                           values until the other checks pass";
 
 /// The parts of the manifests that Helm applies at once or not at all.
 #[derive(Debug, Clone)]
@@ -37,8 +41,8 @@ pub(crate) struct ProposedSet {
     /// The kind of a route that sends clients to the active Service.
     pub(crate) active_route: Option<&'static str>,
     pub(crate) has_init_container: bool,
-    /// Whether the only such change is a further claim template.
-    pub(crate) only_adds_claims: bool,
+    /// Whether the only such change is that of a claim template other than the data's.
+    pub(crate) only_changes_other_claims: bool,
     /// Whether the manifests undo a change that a server does not have yet.
     pub(crate) is_revert: bool,
 }
@@ -54,11 +58,11 @@ impl ProposedSet {
         let live = preflight.survey.observed.voters.known()?;
         match &self.immutable_changes {
             Fact::Unknown(why) => Some(Finding::unknown(ID, why.to_string())),
-            Fact::Known(_) if self.only_adds_claims && !self.scales(preflight) => {
+            Fact::Known(_) if self.only_changes_other_claims && !self.scales(preflight) => {
                 Some(Finding::fail(
                     ID,
-                    "the manifests add a claim template, which Kubernetes does not allow for an \
-                     existing StatefulSet",
+                    "the manifests change the claim templates, which Kubernetes does not allow \
+                     for an existing StatefulSet",
                 ))
             }
             Fact::Known(fields) if !fields.is_empty() => {
@@ -101,41 +105,72 @@ fn immutable_change(fields: &[&str], is_ordered: bool) -> Finding {
 }
 
 /// A new StatefulSet adopts the running pods, and the upgrade then gives them the claim.
-fn steps_to_add_claims(
+fn steps_to_change_claims(
     preflight: &Preflight<'_>,
     proposed: &ProposedSet,
     others: &[Finding],
 ) -> Vec<NextStep> {
     let cluster = &preflight.intent.cluster;
     let Some(set) =
-        (preflight.survey.observed.voters.known()).filter(|_| proposed.only_adds_claims)
+        (preflight.survey.observed.voters.known()).filter(|_| proposed.only_changes_other_claims)
     else {
         return Vec::new();
     };
     let obstacle = if set.partition().is_some() {
         "Set server.updateStrategyType to OnDelete first, in a commit of its own"
     } else if preflight.run.from != preflight.run.target.version || proposed.scales(preflight) {
-        "Add the claim in a commit that keeps the version and the number of servers"
-    } else if others.iter().any(|it| it.verdict.stops())
-        || without_raft::storage(preflight).is_some()
-    {
-        "Keep the present server.dataStorage and server.auditStorage in your values until the \
-         other checks pass"
+        "Change the claim in a commit that keeps the version and the number of servers"
+    } else if without_raft::storage(preflight).is_some() {
+        KEEP_CLAIMS
     } else {
         let delete = Command::kubectl(&cluster.namespace, "delete statefulset").arg(&set.name);
+        let missing = others
+            .iter()
+            .flat_map(|it| &it.missing_flags)
+            .map(ToString::to_string);
+        let waivers = preflight.intent.waivers.iter().filter(|it| {
+            matches!(
+                it,
+                Waiver::IgnoreCheck(_) | Waiver::AllowDowntime | Waiver::WaitForUnseal
+            )
+        });
+        let flags: BTreeSet<String> = missing.chain(waivers.map(ToString::to_string)).collect();
+        let upgrade = Command::baoctl("upgrade rolling", cluster)
+            .args(flags.iter().flat_map(|it| it.split(' ')));
         return vec![
             NextStep::run(
-                "To add it, delete only the StatefulSet. Its pods keep running, and keep their \
-                 claims",
-                delete.arg("--cascade=orphan"),
+                "To change them, delete only the StatefulSet. Its pods keep running, and keep \
+                 their claims",
+                delete.arg(ORPHAN),
             ),
             NextStep::run(
                 "Apply the manifests at once, because no pod is recreated until then. Then run",
-                Command::baoctl("upgrade rolling", cluster),
+                upgrade,
             ),
         ];
     };
     vec![NextStep::note(obstacle)]
+}
+
+/// Whether a finding advises recreating the StatefulSet. The trial must run before anyone does that.
+pub(crate) fn recreates_set(finding: &Finding) -> bool {
+    let mut commands = finding
+        .next_steps
+        .iter()
+        .filter_map(|it| it.command.as_ref());
+    finding.id == ID && commands.any(|it| it.has_flag(ORPHAN))
+}
+
+/// Until the upgrade has run, the new StatefulSet recreates only its first pod. So the upgrade must not be refused.
+pub(crate) fn withhold_recreation(findings: &mut [Finding]) {
+    if findings
+        .iter()
+        .any(|it| it.verdict.stops() && !recreates_set(it))
+    {
+        for finding in findings.iter_mut().filter(|it| recreates_set(it)) {
+            *finding = Finding::fail(ID, finding.message.clone()).remedy(KEEP_CLAIMS);
+        }
+    }
 }
 
 /// Enabling HA moves the chart's routes to a new active Service at once, but a standalone server gets
@@ -182,7 +217,7 @@ pub(super) fn check(
     {
         let has_failed = others.iter().any(|it| it.id == ID && it.verdict.stops());
         if !has_failed && !preflight.waives(&Waiver::IgnoreCheck(ID)) {
-            findings.push(finding.steps(steps_to_add_claims(preflight, set, others)));
+            findings.push(finding.steps(steps_to_change_claims(preflight, set, others)));
         }
         if pending.restarts() == 0 && !pending.changes_template() {
             findings.push(without_restart(pending));

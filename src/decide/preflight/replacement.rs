@@ -11,13 +11,14 @@ use crate::{
         trial::coverage,
     },
     model::{
+        advice::{command::Command, next_step::NextStep},
         check::{
             CheckId,
             finding::{Finding, Verdict},
             waiver::Waiver,
         },
         fact::Fact,
-        kubernetes::workload::Pod,
+        kubernetes::{replacement::Replacement, workload::Pod},
     },
 };
 
@@ -52,6 +53,41 @@ fn check_order(preflight: &Preflight<'_>) -> Option<Finding> {
     Some(finding.remedy(remedy))
 }
 
+/// A claim that waits for its pod looks like one that nothing will ever bind, and a Role cannot read StorageClasses.
+/// Once a pod has its claim, that shows that the class works.
+fn unbound_claim(preflight: &Preflight<'_>, all: &[Replacement]) -> Option<Finding> {
+    let survey = preflight.survey;
+    let (pod, name) = all
+        .iter()
+        .find_map(|it| Some((&it.pod, it.claim_of_new_class.as_ref()?)))?;
+    let prefix = name.strip_suffix(pod.as_str())?;
+    let claims = survey.evidence.inventory.claims.known();
+    let claims = claims.into_iter().flat_map(|it| it.values().flatten());
+    let (pending, bound): (Vec<_>, Vec<_>) = claims
+        .filter(|it| it.name.starts_with(prefix))
+        .partition(|it| it.volume.is_none());
+    if !bound.is_empty() {
+        return None;
+    }
+    let deletion = Command::kubectl(&preflight.intent.cluster.namespace, "delete pvc")
+        .args(pending.iter().map(|it| &it.name));
+    let correction = NextStep::run(
+        "A claim keeps its class. After you correct the class, delete the unbound claims, which \
+         have no data",
+        deletion,
+    );
+    let warning = Finding::warn(
+        ID,
+        format!(
+            "the new claim {name} has another StorageClass than the data, and {pod} stays down if \
+             that provides no volume"
+        ),
+    )
+    .remedy("Check that the StorageClass exists")
+    .steps((!pending.is_empty()).then_some(correction));
+    Some(doubt::raise(preflight, warning))
+}
+
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     if let Some(finding) = check_order(preflight) {
         return finding;
@@ -79,6 +115,11 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         ),
         (_, Some(Fact::Known(all))) => {
             let finding = replacement::finding(all, situation);
+            if !finding.verdict.stops()
+                && let Some(doubt) = unbound_claim(preflight, all)
+            {
+                return doubt;
+            }
             if finding.verdict.stops() || !doubt::stops_needed_server(preflight) {
                 return finding;
             }

@@ -313,6 +313,7 @@ mod tests {
             pod: PodName::of("prod", 0),
             changes: Vec::new(),
             is_tied_to_node: false,
+            claim_of_new_class: None,
             probes: Vec::new(),
             exceeded_quota: None,
             forbidden_root: None,

@@ -255,6 +255,22 @@ fn new_code(list: &str, name: &str, spec: &Value) -> Code {
     }
 }
 
+/// The list and the name of a container that mounts this volume, if the server does not.
+fn sole_user<'a>(volume: &str, spec: &'a Value) -> Option<(&'static str, &'a str)> {
+    let users: Vec<_> = ["containers", "initContainers"]
+        .into_iter()
+        .flat_map(|list| {
+            let containers = spec[list].as_array().into_iter().flatten();
+            let users = containers.filter(|it| named(&it["volumeMounts"], volume).is_some());
+            users.filter_map(move |it| Some((list, it["name"].as_str()?)))
+        })
+        .collect();
+    users
+        .first()
+        .copied()
+        .filter(|_| users.iter().all(|it| it.1 != CONTAINER))
+}
+
 /// `path` starts at the pod's spec, its metadata or the server's container. `spec` is that of the new pod.
 fn aspect(path: &[&str], old: &Value, new: &Value, spec: &Value, probes: &[Probe]) -> Aspect {
     let is_removed = new.is_null();
@@ -298,6 +314,9 @@ fn aspect(path: &[&str], old: &Value, new: &Value, spec: &Value, probes: &[Probe
         ["labels" | "serviceAccountName", ..] => Aspect::Identity,
         ["dnsConfig" | "dnsPolicy" | "envFrom" | "hostAliases", ..] => Aspect::Routing,
         ["env", name] if selects_service(name) => Aspect::Routing,
+        ["volumes", volume, ..] if let Some((list, name)) = sole_user(volume, spec) => {
+            Aspect::Container(capped(name, LONGEST), new_code(list, name, spec))
+        }
         ["securityContext" | "volumeMounts" | "volumes", ..] => Aspect::Files,
         [
             "args"
@@ -335,7 +354,7 @@ fn aspect(path: &[&str], old: &Value, new: &Value, spec: &Value, probes: &[Probe
 }
 
 /// The blocks and keys that differ, if both configurations are known.
-pub(super) fn of_config(server: &Server) -> Vec<Change> {
+pub(in crate::k8s) fn of_config(server: &Server) -> Vec<Change> {
     let next = &server.next;
     let running = server
         .running

@@ -2,7 +2,7 @@
 //! reads, and sends dry runs.
 
 mod admission;
-mod changes;
+pub(super) mod changes;
 pub(super) mod manifest;
 mod node_rules;
 mod pending;
@@ -19,7 +19,7 @@ use std::{rc::Rc, time::Duration};
 use futures::future::try_join_all;
 use k8s_openapi::api::{
     apps::v1::StatefulSet,
-    core::v1::{Pod, PodSpec, PodTemplateSpec},
+    core::v1::{PersistentVolumeClaim, Pod, PodSpec, PodTemplateSpec},
 };
 use kube::{
     ResourceExt as _,
@@ -129,6 +129,17 @@ impl Comparison {
 
     pub(super) fn old_spec(&self) -> PodSpec {
         template(&self.before).spec.unwrap_or_default()
+    }
+
+    fn claim_of_new_class(&self) -> Option<String> {
+        let templates = self.after.spec.volume_claim_templates.iter().flatten();
+        let (present, new): (Vec<_>, Vec<_>) =
+            templates.partition(|it| statefulsets::has_claim(&self.running, &it.name_any()));
+        let class = |it: &PersistentVolumeClaim| it.spec.as_ref()?.storage_class_name.clone();
+        let found = new
+            .iter()
+            .find(|it| present.iter().all(|known| class(known) != class(it)))?;
+        Some(format!("{}-{}", found.name_any(), self.running.name_any()))
     }
 
     /// Whether the server's variables change what a command in its container does. Only its own words and the
@@ -290,6 +301,7 @@ impl<C: Clock + 'static> Kube<C> {
                 },
                 is_tied_to_node: after.spec.as_ref().is_some_and(node_rules::names_one_node),
                 admission: dry_run.admission,
+                claim_of_new_class: compared.claim_of_new_class(),
                 changes: compared.changes,
                 probes: compared.probes,
             })

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::model::{
     config::{
-        change::{Aspect, Change, Shown},
+        change::{Aspect, Change, Code, Shown},
         server_config::ServerConfig,
         setting::{ApiListener, Interface},
     },
@@ -263,6 +263,26 @@ fn only_a_required_anti_affinity_that_selects_the_servers_excludes_their_nodes()
         };
         assert_eq!(compared.repels_own_kind(), expected, "{kind} {app}");
     }
+}
+
+#[test]
+fn a_volume_is_tried_only_if_the_server_mounts_it() {
+    let template = |source: &str| {
+        let volumes =
+            ["shared", "own"].map(|it| json!({ "name": it, "configMap": { "name": source } }));
+        let mounts = ["shared", "own"].map(|it| json!({ "name": it, "mountPath": it }));
+        let server = json!({ "name": "openbao", "volumeMounts": [mounts[0]] });
+        json!({ "spec": { "volumes": volumes, "containers": [server, { "name": "shipper", "volumeMounts": mounts }] } })
+    };
+    let changes = changes::of_template(&template("a"), Baseline::Template, &template("b"), &[]);
+    let aspects: Vec<Aspect> = changes.into_iter().map(|it| it.aspect).collect();
+    assert_eq!(
+        aspects,
+        [
+            Aspect::Container("shipper".to_owned(), Code::Untried),
+            Aspect::Files
+        ]
+    );
 }
 
 #[test]

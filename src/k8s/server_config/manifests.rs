@@ -213,19 +213,14 @@ impl RenderedObjects {
             .is_some_and(|it| !it.is_empty())
     }
 
-    /// Whether the manifests have further claim templates, and change nothing else that is immutable.
-    pub(crate) fn only_adds_claims(&self, live: &StatefulSet) -> bool {
-        let present: Vec<_> = (live.spec.volume_claim_templates.iter().flatten())
-            .map(|it| &it.metadata.name)
-            .collect();
-        let mut without = self.clone();
-        let templates = without
-            .set
-            .spec
-            .volume_claim_templates
-            .get_or_insert_default();
-        templates.retain(|it| present.contains(&&it.metadata.name));
-        !self.immutable_changes(live).is_empty() && without.immutable_changes(live).is_empty()
+    /// Whether the manifests change a claim template other than the data's, and nothing else that is immutable.
+    pub(crate) fn only_changes_other_claims(&self, live: &StatefulSet) -> bool {
+        let (mut next, mut now) = (self.clone(), live.clone());
+        for set in [&mut next.set, &mut now] {
+            let templates = set.spec.volume_claim_templates.get_or_insert_default();
+            templates.retain(|it| it.metadata.name.as_deref() == Some("data"));
+        }
+        !self.immutable_changes(live).is_empty() && next.immutable_changes(&now).is_empty()
     }
 
     /// The fields that differ from the `live` StatefulSet, and that Kubernetes does not let Helm change.

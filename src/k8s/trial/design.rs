@@ -23,7 +23,7 @@ use super::{
 use crate::{
     k8s::{
         adapter::Kube,
-        replacement::{Comparison, Rollout},
+        replacement::{Comparison, Rollout, changes},
         server_config::{self, ConfigInput, Generated, RenderedObjects, Source},
         workload::statefulsets,
     },
@@ -36,6 +36,7 @@ use crate::{
             setting::Digest,
         },
         kubernetes::probe::{Probe, Target},
+        kubernetes::workload::{self, Workload},
         names::{PodName, Pool},
         trial::{self, Control, Design, Outcome, Unchanged},
     },
@@ -106,8 +107,7 @@ impl<C: Clock + 'static> Kube<C> {
         let set: &StatefulSet = proposed.map_or(&current, |it| &it.set);
         let template = &set.spec.template;
         let container = statefulsets::server(set).ok_or_else(missing)?;
-        // Compare with a server that has not been replaced yet, if there is one.
-        let like = workload.outdated().next().or(workload.pods.first());
+        let like = unchanged_pod(workload, rollout.servers);
         let name = like.map_or_else(|| PodName::of(&workload.name, 0), |it| it.pod.name.clone());
         let pods = self.pods(Freshness::Watched).await?;
         let running = pods.iter().find(|it| it.name_any() == name.as_str());
@@ -496,4 +496,17 @@ fn references(value: &Value, found: &mut BTreeSet<Source>) {
             _ => references(field, found),
         }
     }
+}
+
+/// A pod that does not have the change yet, if there is one. A pod that has restarted has the new configuration.
+fn unchanged_pod<'a>(workload: &'a Workload, servers: &[Server]) -> Option<&'a workload::Pod> {
+    let has_old_config = |it: &&workload::Pod| {
+        servers
+            .iter()
+            .any(|server| server.pod == it.pod.name && !changes::of_config(server).is_empty())
+    };
+    let candidates = || workload.outdated().chain(&workload.pods);
+    candidates()
+        .find(has_old_config)
+        .or_else(|| candidates().next())
 }

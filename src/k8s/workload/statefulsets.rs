@@ -192,16 +192,16 @@ fn is_managed_by_baoctl(set: &StatefulSet) -> bool {
     })
 }
 
-fn lacks_claim(set: &StatefulSet, pod: &Pod) -> bool {
-    let Some(volumes) = pod.spec.as_ref().and_then(|it| it.volumes.as_ref()) else {
-        return false;
-    };
-    let has = |template: &str| {
-        volumes
-            .iter()
+pub(in crate::k8s) fn has_claim(pod: &Pod, template: &str) -> bool {
+    let volumes = pod.spec.as_ref().and_then(|it| it.volumes.as_ref());
+    volumes.is_none_or(|all| {
+        all.iter()
             .any(|it| it.name == template && it.persistent_volume_claim.is_some())
-    };
-    (set.spec.volume_claim_templates.iter().flatten()).any(|it| !has(&it.name_any()))
+    })
+}
+
+fn lacks_claim(set: &StatefulSet, pod: &Pod) -> bool {
+    (set.spec.volume_claim_templates.iter().flatten()).any(|it| !has_claim(pod, &it.name_any()))
 }
 
 fn config_hash(set: &StatefulSet) -> Option<String> {

@@ -15,6 +15,8 @@ pub(crate) struct Replacement {
     pub(crate) scheduling: Scheduling,
     /// Whether it selects its node by name.
     pub(crate) is_tied_to_node: bool,
+    /// A claim that only the new pod has, with another StorageClass than those of the running one.
+    pub(crate) claim_of_new_class: Option<String>,
     /// A container that gets both `runAsNonRoot` and user 0, which the kubelet always rejects.
     pub(crate) forbidden_root: Option<String>,
 }

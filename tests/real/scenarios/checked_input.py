@@ -18,6 +18,7 @@ from .rest import pod_uids
 from .trial_case import DOWNTIME, NEW, POD, REFUSED, audit_file, quota
 
 _HALTED = 5
+_UNTESTED = ("--ignore-check", "config.untested")
 _DEBUG = 'log_level = "debug"\n'
 
 
@@ -58,11 +59,12 @@ def whole_pod(ctx: Context) -> Entry:
     )
     for values, cause in mistakes:
         cluster.helm_upgrade(**values)
-        check(cause in (error := refusal(pipeline, DOWNTIME)), error)
+        # Without this, the doubt about a new program precedes the trial.
+        flags = _UNTESTED if values.keys() & {"init_containers", "extra_containers"} else ()
+        check(cause in (error := refusal(pipeline, DOWNTIME, *flags)), error)
         cluster.helm_upgrade(**{name: getattr(good, name) for name in values})
-    check(
-        "helper cannot be pulled" in (answer := pipeline.gate(replace(good, **mistakes[1][0]), expect=REFUSED)), answer
-    )
+    answer = pipeline.gate(replace(good, **mistakes[1][0]), *_UNTESTED, expect=REFUSED)
+    check("helper cannot be pulled" in answer, answer)
 
     alive = _liveness("/bin/sh", "-c", "bao status -tls-skip-verify")
     cluster.helm_upgrade(server=alive)

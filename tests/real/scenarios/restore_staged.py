@@ -85,6 +85,7 @@ def late_write(ctx: Context) -> Entry:
         run.finish(seconds=600)
     case.check_whole(_TEXT, denied)
     case.kubeconfig = None
+    case.renew_token()
     case.start(*case.words("restore", backup)).finish(seconds=600)
     check(case.read() == "written during the copy", "the backup lacks the last write")
     return entry(FROM, FROM, case.runs, replicas=1)

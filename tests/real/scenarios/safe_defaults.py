@@ -8,13 +8,14 @@ from fixture.slow_link import slow_link
 from fixture.waiting import until
 from stack.scenarios_run import Context
 
-from .base import NAMESPACE, Scenario, Stage, check, entry, image_of
+from .base import NAMESPACE, ON, Baoctl, Scenario, Stage, check, entry, image_of
 from .chart_case import FROM, TO, Entry
 from .checked_input import refusal
 from .events import on
 from .everyday import check_applied, new_pipeline
 from .outage_case import BAD_AUDIT_DEVICE
-from .trial_case import DOWNTIME, NEW, REFUSED
+from .rest import pod_uids
+from .trial_case import DOWNTIME, NEW, REFUSED, audit_file
 
 _DEBUG = 'log_level = "debug"\n'
 
@@ -32,6 +33,23 @@ def later_commit(ctx: Context) -> Entry:
     run = pipeline.upgrade("--accept-one-way").finish()
     check_applied(cluster)
     return entry(FROM, NEW, [run])
+
+
+def restarted_first_pod(ctx: Context) -> Entry:
+    """The trial blames a fatal configuration although the first pod has restarted with it."""
+    pipeline = new_pipeline(ctx)
+    cluster, good = pipeline.cluster, pipeline.cluster.values.extra_config
+    while cluster.leader_ordinal() == 0:
+        cluster.step_down()
+    cluster.helm_upgrade(extra_config=good + BAD_AUDIT_DEVICE)
+    old = cluster.delete_pod(0)
+    until(lambda: pod_uids(cluster).get("prod-0", old) != old, 60, "the pod is replaced")
+    cluster.wait()
+    check("trial.server" in (error := refusal(pipeline)) and "not the cause" not in error, error)
+    cluster.helm_upgrade(extra_config=good)
+    run = pipeline.upgrade().finish()
+    check_applied(cluster)
+    return entry(FROM, FROM, [run])
 
 
 def only_server(ctx: Context) -> Entry:
@@ -53,21 +71,58 @@ def only_server(ctx: Context) -> Entry:
     volumes = [*plain["volumes"], {"name": "hosts", "hostPath": {"path": "/etc/passwd"}}]
     cluster.helm_upgrade(tls=False, server={"volumes": volumes}, init_containers=(helper,), extra_containers=(sidecar,))
     pipeline.upgrade(DOWNTIME, "--ignore-check", "config.untested").finish()
+    cluster.helm_upgrade(server={"volumes": [*plain["volumes"], {"name": "hosts", "emptyDir": {}}]})
+    check("--ignore-check config.untested" in (error := refusal(pipeline, DOWNTIME)), error)
+    cluster.helm_upgrade(server={"volumes": volumes})
     cluster.helm_upgrade(image_of(TO), init_containers=({**helper, "image": image_of(TO)},))
     run = pipeline.upgrade(DOWNTIME).finish()
     check_applied(cluster)
     return entry(FROM, TO, [run], replicas=1)
 
 
+def beside_crashing_sidecar(ctx: Context) -> Entry:
+    """A server that serves in a broken pod is not given up for an untried program, but is for a revert."""
+    pipeline = new_pipeline(ctx, replicas=1)
+    cluster, failing = pipeline.cluster, ({"name": "helper", "image": image_of(FROM), "command": ["false"]},)
+    cluster.helm_upgrade(extra_containers=failing)
+    pipeline.upgrade(DOWNTIME, "--ignore-check", "config.untested").finish((5, 6))
+    cluster.helm_upgrade(extra_containers=(), init_containers=failing)
+    check("config.untested" in (error := refusal(pipeline, DOWNTIME)), error)
+    cluster.helm_upgrade(init_containers=())
+    run = pipeline.upgrade(DOWNTIME).finish()
+    check_applied(cluster)
+    return entry(FROM, FROM, [run], replicas=1)
+
+
 def new_claim(ctx: Context) -> Entry:
-    """The steps that preflight prints for audit storage give every server its claim."""
+    """The steps that preflight prints for audit storage give every server its claim, also after a mistake."""
     pipeline = new_pipeline(ctx)
     cluster = pipeline.cluster
     server = {"auditStorage": {"enabled": True, "size": "1Gi"}}
-    answer = pipeline.gate(replace(cluster.values, server=server), expect=REFUSED)
-    (deletion,) = set(re.findall(r"kubectl (-n \S+ delete statefulset \S+ --cascade=orphan)", answer))
-    ctx.stack.kubectl(*deletion.split())
-    cluster.helm_upgrade(server=server)
+    mistake = {"auditStorage": {**server["auditStorage"], "storageClass": "absent"}}
+    answer = pipeline.gate(replace(cluster.values, server=mistake), expect=REFUSED)
+    check("another StorageClass" in answer and "--cascade" not in answer, answer)
+
+    def recreate(values: dict[str, Any], *flags: str) -> None:
+        answer = pipeline.gate(replace(cluster.values, server=values), *flags, expect=REFUSED)
+        (deletion,) = set(re.findall(r"kubectl (-n \S+ delete statefulset \S+ --cascade=orphan)", answer))
+        ctx.stack.kubectl(*deletion.split())
+        cluster.helm_upgrade(server=values)
+
+    device = cluster.values.extra_config + audit_file("log", "/openbao/audit/audit.log")
+    answer = pipeline.gate(replace(cluster.values, server=server, extra_config=device), expect=REFUSED)
+    check("config.audit" in answer and "--cascade" not in answer, answer)
+    recreate(mistake, "--ignore-check", "workload.replacement")
+    until(lambda: "audit-" in ctx.stack.kubectl("-n", NAMESPACE, "get", "pvc").stdout, 60, "a claim is created")
+    removal = re.findall(r"kubectl (-n \S+ delete pvc[\w -]+)", refusal(pipeline))[0]
+    cluster.delete_pod(2)
+    cluster.until_gone(["prod-2"])
+    status = Baoctl(ctx, "status", *ON, *pipeline.trust, output="human", **pipeline.reader).finish().stdout
+    ctx.stack.kubectl(*re.findall(r"kubectl (.* --cascade=orphan)", status)[0].split())
+    cluster.helm_upgrade(server=None)
+    cluster.wait()
+    ctx.stack.kubectl(*removal.split())
+    recreate(server)
     run = pipeline.upgrade().finish()
     check_applied(cluster)
     for pod in cluster.shape.pods():
@@ -124,7 +179,9 @@ def slow_streams(ctx: Context) -> Entry:
 
 SCENARIOS = [
     Scenario("defaults-later-commit", Stage.TRIAL, "a waiver ends with its change", later_commit),
+    Scenario("defaults-restarted-pod", Stage.TRIAL, "a pod already has a fatal change", restarted_first_pod),
     Scenario("defaults-only-server", Stage.TRIAL, "a successor must become Ready", only_server, needs_chart=True),
+    Scenario("defaults-crashing-sidecar", Stage.TRIAL, "a broken pod still serves", beside_crashing_sidecar),
     Scenario("defaults-new-claim", Stage.TRIAL, "audit storage is enabled later", new_claim, needs_chart=True),
     Scenario(
         "defaults-reviewer-token", Stage.TRIAL, "a long-lived reviewer token", lasting_reviewer_token, needs_chart=True

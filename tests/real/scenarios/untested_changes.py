@@ -46,8 +46,6 @@ def template(ctx: Context) -> Entry:
             resources=_resources("200m"),
             environment=(("SHIPPER_PASSWORD", "not-for-output"),),
             extra_config='max_lease_ttl = "987h"\n',
-            init_containers=({"name": "prepare", "image": image_of(OLD), "command": ["true"]},),
-            extra_containers=({"name": "shipper", "image": image_of(OLD), "command": ["sleep", "3600"]},),
         )
         result = user.upgrade(DOWNTIME, "--dry-run")
     changes = result["plan"]["configChanges"]
