@@ -14,7 +14,7 @@ use crate::{
         trial::{Planned, is_denied},
     },
     decide::{
-        facts::{data_version, downtime},
+        facts::{data_version, downtime, leadership},
         preflight::{
             self, ExistingFile, Intent, Report, Restart, TrialUse, read_only::is_read_only, record,
             trial, waivers::Declared,
@@ -278,7 +278,10 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
     ) -> Option<Fact<Vec<Replacement>>> {
         let kubernetes = &self.session.kubernetes;
         let set = survey.observed.voters.known()?;
-        let pods = Some(replacement::pending(set, run, &run.cures)).filter(|it| !it.is_empty())?;
+        // The active server still serves if only a sidecar keeps its pod from being Ready.
+        let leader = leadership::sole_claimant(&survey.observed).map(|it| it.pod.name.clone());
+        let needed: Vec<_> = run.cures.iter().cloned().chain(leader).collect();
+        let pods = Some(replacement::pending(set, run, &needed)).filter(|it| !it.is_empty())?;
         let read = kubernetes
             .kube
             .read_replacements(self.rollout(run, set, survey), &pods);

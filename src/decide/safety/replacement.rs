@@ -53,12 +53,12 @@ pub(crate) fn is_waived(run: &RunRecord) -> bool {
     run.waivers.contains(&Waiver::IgnoreCheck(ID))
 }
 
-/// The pods that the run has yet to stop. One that is down counts only if it is among the `cures`, because it
-/// might have recovered.
-pub(crate) fn pending(set: &Workload, run: &RunRecord, cures: &[PodName]) -> Vec<PodName> {
+/// The pods that the run has yet to stop. One that is not Ready counts only if it is `needed`: it serves, or might
+/// recover.
+pub(crate) fn pending(set: &Workload, run: &RunRecord, needed: &[PodName]) -> Vec<PodName> {
     let old = set.pods.iter().filter(|it| {
         run.kind().replaces_pods()
-            && (it.ready || cures.contains(&it.pod.name))
+            && (it.ready || needed.contains(&it.pod.name))
             && !it.terminating
             && !gates::is_new(it, set, run)
     });
