@@ -288,7 +288,7 @@ def upgraded(ctx: Context, trigger: str = "cronjob", **values: Any) -> Entry:
         release.tick(3, says="auth.login")
         advice = release.status("failed with exit code 3", lacks="--token-file")
         check(("sync the Application again" in advice) == (trigger == "argocd"), advice)
-        release.follow(advice, "To enable the auth", "To configure the method", "baoctl's policy", "To create its role")
+        release.follow(advice, "To enable the auth", "To configure the method", "policy baoctl", "To create its role")
         printed = Baoctl(ctx, "rbac", *ON, "--kind", "statefulset", output="json").finish().result["items"][0]
         role = json.loads(release.kubectl("get", "role", "baoctl-prod", "-o", "json").stdout)
         rules = [it for it in printed["rules"] if it["resources"] != ["openbaoclusters"]]
