@@ -80,7 +80,10 @@ fn a_commit_is_checked_although_the_leader_is_unknown_during_the_checks() {
         let mut cluster = interrupted(faults);
         let before = cluster.uids();
         let good = append(&cluster, "");
-        let lock_out = format!("{LISTENER}\ntls_require_and_verify_client_cert = true\n");
+        let lock_out = format!(
+            "{LISTENER}\nx_forwarded_for_authorized_addrs = \
+             \"10.0.0.0/8\"\nx_forwarded_for_reject_not_present = true\n"
+        );
         cluster.configure(&good.replace(LISTENER, &lock_out));
         assert_ne!(
             cluster.paste(UPGRADE),
