@@ -42,8 +42,8 @@ const RENEW: Duration = Duration::from_secs(5);
 pub(super) struct Ownership {
     holder: String,
     state: RefCell<LeaseState>,
-    /// A write was sent, and its outcome is not known yet.
-    writing: Cell<bool>,
+    /// How many writes were sent whose outcome is not known yet.
+    writing: Cell<u32>,
     /// Notified when the Lease is lost.
     lost: Notify,
 }
@@ -142,7 +142,7 @@ impl Ownership {
                     return Ok(Self {
                         holder,
                         state: RefCell::new(LeaseState::taken(lease, sent)),
-                        writing: Cell::new(false),
+                        writing: Cell::new(0),
                         lost: Notify::new(),
                     });
                 }
@@ -276,9 +276,9 @@ impl Ownership {
     /// Marks a write as in flight while it runs. If it is cancelled, the mark remains, because the
     /// write may still arrive.
     pub(super) async fn while_writing<T>(&self, write: impl Future<Output = T>) -> T {
-        let is_nested = self.writing.replace(true);
+        self.writing.update(|it| it + 1);
         let result = write.await;
-        self.writing.set(is_nested);
+        self.writing.update(|it| it - 1);
         result
     }
 
@@ -287,7 +287,7 @@ impl Ownership {
     pub(super) async fn release<L: Leases, C: Clock>(&self, kube: &L, clock: &C) {
         for _ in 0..RELEASES {
             let current = self.state.borrow().lease.clone();
-            if self.state.borrow().lost.is_some() || self.writing.get() {
+            if self.state.borrow().lost.is_some() || self.writing.get() > 0 {
                 return;
             }
             let write = kube.write_lease(
@@ -317,4 +317,37 @@ impl Ownership {
 /// Records when a failure began, and returns whether that was less than `PATIENCE` ago.
 fn is_young(since: &mut Option<Duration>, now: Duration) -> bool {
     now.saturating_sub(*since.get_or_insert(now)) < PATIENCE
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::{FutureExt as _, channel::oneshot};
+
+    use super::*;
+    use crate::model::names::ResourceVersion;
+
+    #[test]
+    fn overlapping_writes_leave_none_in_flight() {
+        let lease = Lease {
+            holder: None,
+            renewed_at: None,
+            duration: DURATION,
+            annotations: std::collections::BTreeMap::new(),
+            resource_version: ResourceVersion("1".to_owned()),
+        };
+        let ownership = Ownership {
+            holder: String::new(),
+            state: RefCell::new(LeaseState::taken(lease, Duration::ZERO)),
+            writing: Cell::new(0),
+            lost: Notify::new(),
+        };
+        let (answers, mut writes): (Vec<_>, Vec<_>) = (0..2)
+            .map(|_| oneshot::channel::<()>())
+            .map(|(answer, write)| (answer, Box::pin(ownership.while_writing(write))))
+            .unzip();
+        assert!(writes.iter_mut().all(|it| it.now_or_never().is_none()));
+        drop(answers);
+        assert!(writes.iter_mut().all(|it| it.now_or_never().is_some()));
+        assert_eq!(ownership.writing.get(), 0);
+    }
 }
