@@ -62,7 +62,10 @@ impl Causes {
     /// The problems to show now. Each is shown once, and one that may clear only if it has lasted.
     pub(crate) fn news(&mut self, assessment: Assessment) -> Vec<Problem> {
         let key = |it: &Problem| (it.id, it.pods.clone());
+        let has_leader = assessment.health.leader.is_some();
         let mut problems: Vec<Problem> = assessment.problems.into_iter().filter(is_cause).collect();
+        // After the point of no return, that is true of each old server until the run replaces it.
+        problems.retain(|it| !has_leader || it.id != ProblemId::CannotLead);
         let previous = std::mem::replace(&mut self.previous, problems.iter().map(key).collect());
         problems.retain(|it| {
             (!it.may_clear || previous.contains(&key(it))) && self.shown.insert(key(it))
