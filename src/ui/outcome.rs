@@ -160,7 +160,11 @@ fn upgraded(out: &mut dyn Write, look: Look, result: &UpgradeResult) -> io::Resu
             .collect::<BTreeSet<_>>()
             .len();
         let pods = count(all as u64, "pod");
-        let pods = match result.replaced.as_ref().map(BTreeSet::len) {
+        let replaced = result
+            .replaced
+            .as_ref()
+            .map(|it| it.len() + result.replaced_read_replicas.len());
+        let pods = match replaced {
             Some(0) => format!("{pods} verified"),
             Some(replaced) if replaced < all || result.resumed && replaced == all => {
                 format!("{replaced} of {pods} replaced")

@@ -363,6 +363,13 @@ fn report_replaced(cures: &[PodName], before: &Observation, after: &Observation,
         let new = after.pod(&old.pod.name);
         !old.terminating && new.is_none_or(|it| it.pod != old.pod || it.terminating)
     };
+    if let (Some(Some(old)), Some(_)) = (before.read_replicas.known(), after.read_replicas.known())
+    {
+        let replaced = old.pods.iter().filter(is_replaced);
+        show.result
+            .replaced_read_replicas
+            .extend(replaced.map(|it| it.pod.name.clone()));
+    }
     let replaced = old.pods.iter().filter(is_replaced);
     let mut replaced: Vec<PodName> = replaced.map(|it| it.pod.name.clone()).collect();
     replaced.sort();

@@ -68,6 +68,9 @@ pub struct UpgradeResult {
     /// The voters that this invocation replaced. Absent if baoctl could not read the pods afterwards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replaced: Option<BTreeSet<PodName>>,
+    /// The read replicas that this invocation replaced.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub replaced_read_replicas: BTreeSet<PodName>,
     /// Whether the run undoes an upgrade to `from`, which no server may ever have run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_rollback: bool,
@@ -210,6 +213,7 @@ impl UpgradeResult {
             findings: Vec::new(),
             pods: Vec::new(),
             replaced: None,
+            replaced_read_replicas: BTreeSet::new(),
             is_rollback: false,
             leader_moves: 0,
             leaders: Vec::new(),
