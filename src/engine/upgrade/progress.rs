@@ -219,7 +219,9 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let told = run_state.old_again.clone();
         let world = self.world(run_state, observed);
         let found = observed.workloads().find_map(|workload| {
-            let mut pods = rollout_hold::old_again(&world, workload);
+            // A restart replaces its own pods in any case, and its plan shows their changes.
+            let mut pods =
+                rollout_hold::old_again(&world, workload).filter(|it| !self.run.restarts(&it.pod));
             (self.run.kind().replaces_pods() && told.as_ref() != Some(&workload.update_revision))
                 .then(|| pods.next())
                 .flatten()
