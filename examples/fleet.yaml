@@ -11,8 +11,6 @@ waves:
     # Production starts only if this cluster is still healthy after two minutes.
     soak: 2m
     waivers: [acceptOneWay]
-    access:
-      asOperator: true
     clusters:
       - { context: staging, namespace: vault, name: openbao }
 
@@ -24,8 +22,6 @@ waves:
       - context: production-eu
         kind: openbaocluster
         selector: tier=production
-        access:
-          asOperator: true
       # A Helm chart cluster. Run `helm upgrade` with the new image first.
       - context: production-us
         kind: statefulset

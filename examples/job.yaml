@@ -1,7 +1,7 @@
 # Upgrades the cluster `prod` in the namespace `vault` from inside Kubernetes. Use this
 # if the cluster is unreachable from outside, or if you cannot stay connected. Create
 # the permissions, then the Job:
-#   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
+#   baoctl rbac prod -n vault --subject serviceaccount:baoctl | kubectl apply -f -
 #   kubectl apply -f examples/job.yaml
 #   kubectl logs -n vault -f job/baoctl
 #
@@ -86,9 +86,6 @@ spec:
             - --to=2.7.2
             - --yes
             - --timeout=2h
-            # The operator's admission policies let only its ServiceAccount change the
-            # StatefulSet. If yours has another name, also pass that to `baoctl rbac`.
-            - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.
             - --connect=port-forward
           resources:

@@ -93,6 +93,16 @@ rules:
     resources: [openbaoclusters]
     resourceNames: [prod]
     verbs: [get]
+  # to pass the operator's admission lock
+  - apiGroups: [openbao.org]
+    resources: [openbaoclusters]
+    resourceNames: [prod]
+    verbs: [maintenance]
+  # to clean up the ServiceAccount that baoctl created for the login
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: [prod-upgrade-serviceaccount]
+    verbs: [patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -204,6 +214,16 @@ rules:
     resources: [openbaoclusters]
     resourceNames: [prod]
     verbs: [get]
+  # to pass the operator's admission lock
+  - apiGroups: [openbao.org]
+    resources: [openbaoclusters]
+    resourceNames: [prod]
+    verbs: [maintenance]
+  # to clean up the ServiceAccount that baoctl created for the login
+  - apiGroups: [""]
+    resources: [serviceaccounts]
+    resourceNames: [prod-upgrade-serviceaccount]
+    verbs: [patch, delete]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -220,7 +240,7 @@ subjects:
     name: openbao-upgraders
 ---
 # Required only for --as-operator, which impersonates the operator's ServiceAccount for the
-# writes that the admission lock denies to other users.
+# writes that the admission lock denies, instead of using the maintenance permission.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

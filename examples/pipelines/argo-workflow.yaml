@@ -15,10 +15,6 @@
 #   pods and relies on that setting. Argo also requires permission to create and patch
 #   `workflowtaskresults`.
 # - An artifact repository.
-#
-# The operator's admission policies let only its ServiceAccount change the StatefulSet,
-# so the commands pass --as-operator. If that account has another name, change it below
-# and also pass it to `baoctl rbac`.
 apiVersion: argoproj.io/v1alpha1
 kind: WorkflowTemplate
 metadata:
@@ -58,7 +54,7 @@ spec:
         image: registry.example.com/baoctl:0.9.0-shell
         command: [sh, -c]
         args:
-          - baoctl preflight prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller -o json > /out/preflight.json
+          - baoctl preflight prod -n vault $UPGRADE -o json > /out/preflight.json
         env:
           - name: UPGRADE
             value: "{{workflow.parameters.upgrade}}"
@@ -93,7 +89,7 @@ spec:
       container:
         <<: *container
         args:
-          - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --unattended --timeout 2h --record /out/upgrade.ndjson
+          - baoctl upgrade rolling prod -n vault $UPGRADE --unattended --timeout 2h --record /out/upgrade.ndjson
       volumes: *volumes
       outputs: &events
         artifacts:
@@ -105,6 +101,6 @@ spec:
       container:
         <<: *container
         args:
-          - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record /out/upgrade.ndjson
+          - baoctl resume prod -n vault --yes --timeout 2h --record /out/upgrade.ndjson
       volumes: *volumes
       outputs: *events

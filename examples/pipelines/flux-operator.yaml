@@ -10,7 +10,7 @@
 # Before you add these Jobs, create the cluster, copy baoctl's image to a registry, and create
 # the ServiceAccount. Both Jobs must use the same one, because a pause belongs to its user:
 #   kubectl create serviceaccount baoctl -n vault
-#   baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
+#   baoctl rbac prod -n vault --subject serviceaccount:baoctl | kubectl apply -f -
 # Flux does not rerun a failed Job. See docs/guides/operator.md for failures and limits.
 #
 # The upgrade Job also needs the claim in snapshot-claim.yaml.
@@ -135,8 +135,6 @@ spec:
             - --snapshot=/snapshots/
             # Add this for the irreversible upgrade to 2.7.
             # - --accept-one-way=2.7
-            # The operator's ServiceAccount. If yours has another name, also pass that to `baoctl rbac`.
-            - --as-operator=openbao-operator-system/openbao-operator-controller
             # The operator's NetworkPolicy blocks direct connections from other pods.
             - --connect=port-forward
           securityContext:

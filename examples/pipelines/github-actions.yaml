@@ -16,7 +16,7 @@
 #     baoctl rbac prod -n vault --for read-only --subject serviceaccount:baoctl-check | kubectl apply -f -
 #     kubectl create token baoctl-check -n vault --duration 720h
 #     kubectl create serviceaccount baoctl -n vault
-#     baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
+#     baoctl rbac prod -n vault --subject serviceaccount:baoctl | kubectl apply -f -
 #     kubectl create token baoctl -n vault --duration 720h
 # - The variable OPENBAO_CA, because the read-only account cannot read the CA's Secret:
 #     kubectl get secret prod-tls-ca -n vault -o jsonpath='{.data.ca\.crt}' | base64 -d
@@ -24,10 +24,6 @@
 # If the runner is lost, or after the exit codes 10, 124, 130 and 143, re-run the failed
 # job to finish the upgrade. Investigate any other exit code first (docs/guides/runbook.md).
 # After you fix the cause, run this workflow manually to resume.
-#
-# The operator's admission policies let only its ServiceAccount change the StatefulSet,
-# so the upgrade passes --as-operator. If that account has another name, change it below
-# and also pass it to `baoctl rbac`.
 name: openbao
 
 on:
@@ -43,7 +39,7 @@ env:
   #   --to 2.7.2 --accept-one-way=2.7 --snapshot /snapshots/
   # In the upgrade's job only, mount that directory from storage that outlives the runner:
   # a run that is resumed within an hour does not take another snapshot.
-  UPGRADE: --to 2.6.2
+  UPGRADE: --to 2.6.4
 
 permissions: {}
 
@@ -102,10 +98,10 @@ jobs:
           export KUBECONFIG="$RUNNER_TEMP/kubeconfig"
           printenv KUBECONFIG_TEXT > "$KUBECONFIG"
           if [ "$GITHUB_EVENT_NAME" = workflow_dispatch ]; then
-            baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record upgrade.ndjson
+            baoctl resume prod -n vault --yes --timeout 2h --record upgrade.ndjson
           else
             # shellcheck disable=SC2086 # UPGRADE holds several flags.
-            baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --unattended --timeout 2h --record upgrade.ndjson
+            baoctl upgrade rolling prod -n vault $UPGRADE --unattended --timeout 2h --record upgrade.ndjson
           fi
       - name: Keep the events
         if: always()

@@ -17,20 +17,16 @@
 #     baoctl rbac prod -n vault --for read-only --subject serviceaccount:baoctl-check | kubectl apply -f -
 #     kubectl create token baoctl-check -n vault --duration 720h
 #     kubectl create serviceaccount baoctl -n vault
-#     baoctl rbac prod -n vault --as-operator --subject serviceaccount:baoctl | kubectl apply -f -
+#     baoctl rbac prod -n vault --subject serviceaccount:baoctl | kubectl apply -f -
 #     kubectl create token baoctl -n vault --duration 720h
 # - The file ca.pem in your repository, because that account cannot read the CA's Secret:
 #     kubectl get secret prod-tls-ca -n vault -o jsonpath='{.data.ca\.crt}' | base64 -d > ca.pem
-#
-# The operator's admission policies let only its ServiceAccount change the StatefulSet,
-# so the upgrade passes --as-operator. If that account has another name, change it below
-# and also pass it to `baoctl rbac`.
 variables:
   # Preflight and upgrade take the same flags. The irreversible upgrade to 2.7 needs more:
   #   --to 2.7.2 --accept-one-way=2.7 --snapshot /snapshots/
   # In the upgrade's job only, mount that directory from storage that outlives the runner:
   # a run that is resumed within an hour does not take another snapshot.
-  UPGRADE: --to 2.6.2
+  UPGRADE: --to 2.6.4
 
 default:
   image:
@@ -85,7 +81,7 @@ upgrade:
       when: manual
       allow_failure: false
   script:
-    - baoctl upgrade rolling prod -n vault $UPGRADE --as-operator=openbao-operator-system/openbao-operator-controller --unattended --timeout 2h --record upgrade.ndjson
+    - baoctl upgrade rolling prod -n vault $UPGRADE --unattended --timeout 2h --record upgrade.ndjson
 
 # Run this job after you fix the cause of a halt.
 resume:
@@ -95,4 +91,4 @@ resume:
       when: manual
       allow_failure: true
   script:
-    - baoctl resume prod -n vault --as-operator=openbao-operator-system/openbao-operator-controller --yes --timeout 2h --record upgrade.ndjson
+    - baoctl resume prod -n vault --yes --timeout 2h --record upgrade.ndjson

@@ -10,7 +10,7 @@
 #   --auth-role and --service-account instead (docs/reference/authentication.md).
 # - The variable SNAPSHOTS, with a directory that outlives the runner.
 # - The File variable OPENBAO_CA, with the servers' CA certificate. If the servers have no
-#   TLS (the chart's default), replace --ca-cert with --allow-plain-http.
+#   TLS (the chart's default), omit --ca-cert.
 #
 # Add --allow-downtime to the upgrade if you have one or two servers. With a Shamir seal, add
 # --wait-for-unseal only if an unsealer enters the keys. The check needs neither.

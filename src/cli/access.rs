@@ -111,8 +111,7 @@ pub struct AccessArgs {
         requires = "client_cert"
     )]
     pub client_key: Option<PathBuf>,
-    /// Allow sending the token to servers without TLS. Others on the network may be able to read
-    /// it
+    /// Allow sending the token directly to servers without TLS. A port-forward does not need this
     #[arg(long)]
     pub allow_plain_http: bool,
     /// How to connect to the pods

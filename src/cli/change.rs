@@ -90,6 +90,7 @@ pub struct RunArgs {
     ///
     /// In a directory, each run that restarts a server adds a file, and baoctl deletes none.
     /// If the run stopped before taking its snapshot, pass this flag again when you resume.
+    /// At a terminal, a required snapshot has a default directory, which the plan shows.
     #[arg(long, value_name = "FILE")]
     pub snapshot: Option<PathBuf>,
     /// Overwrite the --snapshot file if it exists
@@ -161,7 +162,7 @@ pub struct WaiverArgs {
     )]
     pub(crate) accept_one_way: OneWayConsent,
     /// Wait up to 30 minutes for the key holders to unseal each new pod. The cluster has one
-    /// voter fewer while a pod is sealed
+    /// voter fewer while a pod is sealed. At a terminal, the confirmation covers this
     #[arg(long)]
     pub wait_for_unseal: bool,
     /// Upgrade a Helm chart cluster without an OpenBao token. baoctl cannot read the Raft
@@ -228,8 +229,8 @@ impl WaiverArgs {
 pub struct LockArgs {
     /// Impersonate the operator for writes that the lock denies
     ///
-    /// Only those writes are sent as the operator's ServiceAccount. baoctl discovers the
-    /// ServiceAccount unless you name it. Requires the impersonate verb on that ServiceAccount.
+    /// Needed only if you lack the maintenance permission, which `baoctl rbac` grants and baoctl
+    /// uses without a flag. baoctl discovers the operator's ServiceAccount unless you name it.
     #[arg(
         long,
         value_name = "NAMESPACE/NAME",
@@ -238,10 +239,8 @@ pub struct LockArgs {
         default_missing_value = ""
     )]
     pub as_operator: Option<OperatorAccount>,
-    /// Mark the writes that the lock denies with openbao.org/maintenance=true, and remove the
-    /// mark afterwards. Requires membership of system:masters or, if the operator supports it,
-    /// the maintenance verb on the OpenBaoCluster
-    #[arg(long, conflicts_with = "as_operator")]
+    /// Use the maintenance permission without first testing whether the lock requires it
+    #[arg(long, hide = true, conflicts_with = "as_operator")]
     pub maintenance_override: bool,
 }
 

@@ -14,8 +14,6 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "all-contexts",
     "all-namespaces",
     "allow-downtime",
-    "allow-plain-http",
-    "as-operator",
     "chart",
     "check",
     "context",
@@ -74,7 +72,6 @@ pub(super) const COMMON_FLAGS: &[&str] = &[
     "verbose",
     "verify",
     "wait",
-    "wait-for-unseal",
     "watch",
     "wave",
     "write-values",
@@ -142,14 +139,17 @@ pub(super) const ROOT_EXAMPLES: &str = "\
 Examples:
   Upgrade a cluster, and answer baoctl's questions:
     baoctl upgrade
+  Upgrade an operator's cluster, or a Helm chart's after `helm upgrade`:
+    baoctl upgrade rolling -n vault --to 2.7.2
+    baoctl upgrade rolling -n vault
   Try an upgrade on a simulated cluster:
     baoctl rehearse rolling --to 2.7.2
-  Check, then upgrade, in a pipeline:
-    baoctl preflight prod -n vault --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/
-    baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way=2.7 --snapshot /backup/ --yes
+  Upgrade in a pipeline, where flags give the consents that an irreversible upgrade needs:
+    baoctl upgrade rolling -n vault --to 2.7.2 --unattended --accept-one-way=2.7 --snapshot \
+                                        /backup/
   Show the status, then finish an interrupted upgrade:
-    baoctl status prod -n vault
-    baoctl resume prod -n vault
+    baoctl status -n vault
+    baoctl resume -n vault
   Replace a damaged member, recover from lost quorum, or restore a snapshot:
     baoctl repair member prod prod-2 -n vault
     baoctl repair quorum prod -n vault
@@ -174,29 +174,29 @@ Examples:
 
 pub(super) const PREFLIGHT_EXAMPLES: &str = "\
 Examples:
-  baoctl preflight prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  baoctl preflight prod -n vault -f rendered.yaml
+  baoctl preflight -n vault --to 2.7.2
+  baoctl preflight -n vault -f rendered.yaml
   baoctl preflight --to 2.7.2 --only raft --only auth.login
   baoctl preflight prod --to 2.7.2 --fail-on warn -o json";
 
 pub(super) const ROLLING_EXAMPLES: &str = "\
 Examples:
-  baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap --dry-run
-  baoctl upgrade rolling prod -n vault --to 2.7.2 --accept-one-way --snapshot prod.snap
-  baoctl upgrade rolling prod -n vault --unattended --snapshot /snapshots/ --timeout 30m
-  baoctl upgrade rolling prod --to 2.7.2 --as-operator
-  baoctl upgrade rolling prod --restart
+  baoctl upgrade rolling -n vault --to 2.7.2   # with the operator
+  baoctl upgrade rolling -n vault              # with the Helm chart, after helm upgrade
+  baoctl upgrade rolling -n vault --restart
+  baoctl upgrade rolling -n vault --to 2.7.2 --dry-run
+  baoctl upgrade rolling -n vault --unattended --snapshot /snapshots/ --timeout 30m
 
 Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
 Press Ctrl-C again to exit immediately.";
 
 pub(super) const BLUE_GREEN_EXAMPLES: &str = "\
 Examples:
-  baoctl upgrade bluegreen prod -n vault --to 2.7.2 --dry-run
-  baoctl upgrade bluegreen prod -n vault --to 2.7.2 --until ready
-  baoctl upgrade promote prod -n vault --until cutover
-  baoctl upgrade promote prod -n vault
-  baoctl upgrade rollback prod -n vault
+  baoctl upgrade bluegreen -n vault --to 2.7.2
+  baoctl upgrade bluegreen -n vault --to 2.7.2 --until ready
+  baoctl upgrade promote -n vault
+  baoctl upgrade abort -n vault
+  baoctl upgrade rollback -n vault
 
 Press Ctrl-C to stop at the next safe point; `baoctl resume` continues from there.
 Press Ctrl-C again to exit immediately.";
@@ -221,24 +221,24 @@ A rehearsal runs on a simulated cluster in virtual time. It does not change any 
 
 pub(super) const STATUS_EXAMPLES: &str = "\
 Examples:
-  baoctl status prod -n vault
-  baoctl status prod -n vault --check
+  baoctl status -n vault
+  baoctl status -n vault --check
   baoctl status -o json";
 
 pub(super) const PAUSE_EXAMPLES: &str = "\
 Examples:
   Hold a rollout while you apply new Helm values, then upgrade:
-    baoctl pause prod -n vault
-    baoctl upgrade rolling prod -n vault
+    baoctl pause -n vault
+    baoctl upgrade rolling -n vault
   Pause for maintenance:
-    baoctl pause prod -n vault --reason 'storage maintenance until noon'
-    baoctl resume prod -n vault";
+    baoctl pause -n vault --reason 'storage maintenance until noon'
+    baoctl resume -n vault";
 
 pub(super) const RESUME_EXAMPLES: &str = "\
 Examples:
-  baoctl resume prod -n vault
+  baoctl resume -n vault
   Finish an upgrade that the operator is stuck in:
-    baoctl resume prod -n vault --take-over";
+    baoctl resume -n vault --take-over";
 
 pub(super) const SUPPORT_BUNDLE_EXAMPLES: &str = "\
 Examples:

@@ -192,7 +192,7 @@ fn without_variables(command: clap::Command, is_ignored: fn(&OsStr) -> bool) -> 
 /// The subcommands.
 #[derive(Debug, Clone, Subcommand)]
 pub enum Command {
-    /// Check whether a cluster is ready to upgrade, without changing it
+    /// Check whether a cluster is ready to upgrade, without changing any server
     ///
     /// Runs the checks of the upgrade, including its trial in a temporary pod. With a Role that allows
     /// only reads, the result says what was not checked.

@@ -32,8 +32,8 @@ pub struct RbacArgs {
     pub subject: Vec<Subject>,
     /// Grant the permissions for upgrading with --as-operator
     ///
-    /// Allows impersonating the operator's ServiceAccount, instead of the writes that the
-    /// admission lock denies.
+    /// Replaces the maintenance permission for this cluster with the right to impersonate the operator,
+    /// which reaches every cluster that it manages.
     #[arg(
         long,
         value_name = "NAMESPACE/NAME",
@@ -43,8 +43,8 @@ pub struct RbacArgs {
         conflicts_with = "openbao_policy"
     )]
     pub as_operator: Option<OperatorAccount>,
-    /// Grant the permissions for upgrading with --maintenance-override
-    #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator", "set_image"])]
+    /// Grant the operator's maintenance permission, which is the default
+    #[arg(long, hide = true, conflicts_with_all = ["openbao_policy", "as_operator", "set_image"])]
     pub maintenance_override: bool,
     /// Allow writing the Helm chart's StatefulSet, for --set-image
     #[arg(long, conflicts_with_all = ["openbao_policy", "as_operator"])]

@@ -6,6 +6,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use rustix::fs::{Access, access};
+
 use crate::model::names::ClusterRef;
 
 pub(super) fn state_directory() -> Option<PathBuf> {
@@ -38,10 +40,27 @@ fn is_published(directory: &Path) -> bool {
 /// The default directory for confidential files, which is empty for the current one. Returns `None` if
 /// there is no safe place. `owner` is the namespace or the fleet that the files belong to.
 pub(super) fn directory(owner: &str) -> Option<PathBuf> {
-    if env::current_dir().is_ok_and(|it| !is_published(&it)) {
+    let is_usable = |it: &Path| !is_published(it) && access(it, Access::WRITE_OK).is_ok();
+    if env::current_dir().is_ok_and(|it| is_usable(&it)) {
         return Some(PathBuf::new());
     }
-    Some(state_directory()?.join(owner))
+    let state = state_directory()?;
+    // Some users keep their home directory in Git.
+    if is_published(&state) {
+        fs::write(created(state.clone())?.join(".gitignore"), "*\n").ok()?;
+    }
+    Some(state.join(owner))
+}
+
+/// The absolute path of a cluster's default directory, which this creates.
+pub(super) fn private_directory(cluster: &ClusterRef) -> Option<PathBuf> {
+    let directory = created(directory(&cluster.namespace)?)?;
+    Some(
+        std::path::absolute(directory.join("."))
+            .ok()?
+            .components()
+            .collect(),
+    )
 }
 
 /// The default path of a confidential file, in a directory that exists.

@@ -3,6 +3,7 @@
 mod acceptance;
 pub mod completions;
 mod connect;
+mod dialog;
 mod files;
 mod fleet;
 mod guide;
@@ -24,6 +25,7 @@ mod storage_values;
 mod support_bundle;
 mod trace;
 mod trial;
+mod tried_image;
 mod upgrade;
 mod verify;
 pub mod version;

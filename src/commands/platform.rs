@@ -5,8 +5,10 @@ use crate::{
     decide::observed::operator_idle,
     model::{
         cluster::Cluster,
+        fleet::FleetStrategy,
         platform::{ApiGroup, Platform},
         rights::ClusterKind,
+        run::run_kind::RunKind,
         version::Version,
     },
 };
@@ -133,5 +135,18 @@ impl Conventions {
             Platform::Operator(_) => OPERATOR,
             Platform::Chart => CHART,
         }
+    }
+}
+
+/// Returns the strategy of the unfinished run if there is one, and otherwise the strategy in the
+/// spec.
+pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
+    let run = cluster.run.known().and_then(Option::as_ref);
+    if run.map_or(cluster.spec.blue_green, |run| {
+        run.kind() == RunKind::BlueGreen
+    }) {
+        FleetStrategy::BlueGreen
+    } else {
+        FleetStrategy::Rolling
     }
 }

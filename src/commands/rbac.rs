@@ -85,7 +85,7 @@ pub(super) async fn run(
         let needs_hold = purpose == purpose.base() || purpose == Purpose::Migrate;
         let account = Account {
             operator,
-            maintenance: arguments.maintenance_override,
+
             sets_image: arguments.set_image,
             holds_rollout: arguments.rolling_update || needs_hold && hold != ChartHold::Unneeded,
             logs_in_as: service_account(arguments)?,
@@ -239,7 +239,7 @@ fn check_flags(kind: ClusterKind, cluster: &ClusterRef, arguments: &RbacArgs) ->
 pub(super) struct Account {
     /// The operator's ServiceAccount to impersonate, as namespace and name.
     pub(super) operator: Option<(String, String)>,
-    pub(super) maintenance: bool,
+
     pub(super) sets_image: bool,
     /// Whether the cluster is a chart cluster with `RollingUpdate`.
     pub(super) holds_rollout: bool,
@@ -313,12 +313,12 @@ impl Account {
         {
             grants.allow_login_as(name);
         }
+        let lock = match (operator, kind) {
+            (Some(_), _) => LockAccess::AsOperator,
+            (None, ClusterKind::OpenBaoCluster) => LockAccess::Maintenance,
+            (None, _) => LockAccess::None,
+        };
         if purpose != purpose.base() {
-            let lock = match (operator, self.maintenance) {
-                (Some(_), _) => LockAccess::AsOperator,
-                (None, true) => LockAccess::Maintenance,
-                (None, false) => LockAccess::None,
-            };
             purpose.extend(&mut grants, kind, cluster, groups, lock, &self.storage);
         }
         if self.holds_rollout && purpose.writes() {
@@ -343,9 +343,9 @@ impl Account {
             }
         }
         if self.step_down == StepDownArg::Job && kind == ClusterKind::OpenBaoCluster {
-            grants.allow_step_down_job(operator.is_some(), self.maintenance);
+            grants.allow_step_down_job(operator.is_some());
         }
-        if self.maintenance && purpose.writes() {
+        if lock == LockAccess::Maintenance && starts_runs {
             grants.allow_maintenance(cluster, groups);
         }
         grants

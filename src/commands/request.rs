@@ -49,6 +49,8 @@ pub(super) struct Request {
     pub(super) driver_change: DriverChange,
     pub(super) dry_run: bool,
     pub(super) is_unattended: bool,
+    /// Whether a person reads the plan at a terminal, and is asked for what the flags lack.
+    pub(super) has_person: bool,
     pub(super) order: OrderChoice,
     /// Whether to stop before the first irreversible step. `None` keeps the setting with which the
     /// run started.
@@ -141,6 +143,7 @@ impl Request {
                 _ => TrialUse::IfNeeded,
             },
             is_asked: !self.dry_run && policy.consent == Consent::AtPrompt,
+            has_person: self.has_person,
             ..session.intent()
         };
         Options {
@@ -219,6 +222,7 @@ fn of_upgrade(cli: &Cli, screen: Screen, upgrade: &UpgradeCommand) -> Request {
         target: cli.target.clone(),
         typed: cli.typed.clone(),
         is_unattended: upgrade.is_unattended(),
+        has_person: false,
         screen,
         cluster: cluster.clone(),
         goal,
@@ -246,6 +250,7 @@ fn of_resume(cli: &Cli, screen: Screen, typed: &ResumeArgs) -> Request {
         target: cli.target.clone(),
         typed: cli.typed.clone(),
         is_unattended: false,
+        has_person: false,
         screen,
         cluster: typed.cluster.clone(),
         goal: Goal::Resume {

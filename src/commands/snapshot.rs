@@ -13,11 +13,12 @@ use jiff::Timestamp;
 
 use super::{
     connect::{
-        Use,
+        Destinations, Use,
         first_reads::{FirstReads, Sharing},
         lease_holder::driver,
         session::{KubeSession, Session},
     },
+    dialog::{self, Dialog, Flags, RealSession},
     output::suggestions::Suggestions,
     preflight::{settings, snapshot_files::snapshot_path},
     process::signals,
@@ -26,23 +27,26 @@ use super::{
 use crate::{
     bao::{self, ArchiveError, Transport, Verified},
     cli::{
+        change::LockArgs,
         recovery::{SaveArgs, VerifyArgs},
         target::TargetArgs,
     },
     decide::{
         diagnosis::login_advice,
-        facts::{cluster_ids, server_log},
+        facts::{cluster_ids, server_log, storage_type},
     },
+    engine,
     error::Error,
     model::{
         advice::command::Command,
         exit_code::ExitCode,
         fact::Fact,
         repair::{Contents, Snapshot},
+        rights::Purpose,
         run::{intent::StepDownVia, record::SnapshotRecord},
         server::node::NodeView,
     },
-    ports::{BaoNodes as _, Clock, Leases as _},
+    ports::{BaoNodes as _, Clock, Freshness, Leases as _},
     ui::{
         Screen,
         bar::Transfer,
@@ -69,8 +73,9 @@ pub(super) async fn save(
         check(path)?;
     }
     let reads = FirstReads::patient(target.request_timeout).with_sharing(Sharing::Observation);
-    let kubernetes =
-        KubeSession::open(target, arguments.operands.cluster.as_deref(), None, reads).await?;
+    let destinations = Destinations::default();
+    let name = arguments.operands.cluster.as_deref();
+    let kubernetes = KubeSession::open_in(&destinations, target, name, None, reads).await?;
     let cluster = kubernetes.cluster().await?;
     let file = &snapshot_path(path, &cluster.reference, kubernetes.clock.wall());
     check(file)?;
@@ -81,23 +86,45 @@ pub(super) async fn save(
     if let Some(error) = &session.no_trust {
         return Err(error.repeated());
     }
-    session.announce_credentials(screen);
-    if arguments.force {
-        session.nodes.allow_overwriting();
+    let work = async |session: &RealSession| {
+        session.announce_credentials(screen);
+        if arguments.force {
+            session.nodes.allow_overwriting();
+        }
+        // The operator creates the account of the default login only for its first upgrade.
+        session.kubernetes.kube.allow_account_creation();
+        let work = Box::pin(async {
+            let result = Box::pin(download(session, screen, file)).await?;
+            let document = suggestions
+                .clone()
+                .on(session.cluster.platform())
+                .document(Document::UpgradeResult(Box::new(result)));
+            shown(screen.present(&document), ExitCode::Ok)
+        });
+        session
+            .leaving_no_token(signals::unless_stopped(work))
+            .await
+    };
+    if !dialog::has_person(screen) {
+        return work(&session).await;
     }
-    // The operator creates the account of the default login only for its first upgrade.
-    session.kubernetes.kube.allow_account_creation();
-    let work = Box::pin(async {
-        let result = Box::pin(download(&session, screen, file)).await?;
-        let document = suggestions
-            .clone()
-            .on(session.cluster.platform())
-            .document(Document::UpgradeResult(Box::new(result)));
-        shown(screen.present(&document), ExitCode::Ok)
-    });
-    session
-        .leaving_no_token(signals::unless_stopped(work))
-        .await
+    let flags = Flags {
+        target,
+        access: &arguments.access,
+        lock: LockArgs::default(),
+        used,
+        step_down: StepDownVia::Direct,
+        purpose: Some(Purpose::Snapshot),
+    };
+    let dialog = Dialog::begin(screen, destinations, &session, flags)?;
+    // This command has no confirmation, so a token that works raises no question.
+    let is_needed = async |session: &RealSession| {
+        let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+        cluster_ids::leader_for_token(&observed).is_ok()
+            && storage_type::other_than_raft(&observed).is_none()
+            && observed.membership.known().is_none()
+    };
+    Box::pin(dialog.run(session, None, is_needed, work)).await
 }
 
 /// Checks that a snapshot can be saved to `file`, so that a bad path fails early. The download

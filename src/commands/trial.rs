@@ -7,6 +7,7 @@ use jiff::SignedDuration;
 use super::{
     connect::session::{AccountJwt, KubeSession, Session},
     process::input,
+    tried_image,
 };
 use crate::{
     bao::{BaoClient, Security, ServerNames, TlsTransport, TokenSource, Transport},
@@ -270,9 +271,11 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
         }
     }
 
-    /// The outcome of a recent trial of this command that had the same inputs.
+    /// The outcome of a recent trial that had the same inputs.
     pub(super) fn earlier<T>(&self, session: &Session<T, C>) -> Option<Outcome> {
-        let last = session.last_trial.borrow().clone()?;
+        let stored =
+            || tried_image::load(&session.cluster.uid).filter(|_| self.assignment.has_spare);
+        let last = session.last_trial.borrow().clone().or_else(stored)?;
         let is_recent = self.kubernetes.clock.wall().duration_since(last.at) < RECENT;
         let is_enough = matches!(last.outcome, Outcome::Passed(_))
             || self.assignment.reason == Reason::NewImage;
@@ -383,6 +386,7 @@ impl<'a, C: Clock + Clone + 'static> Planned<'a, C> {
             at: self.kubernetes.clock.wall(),
             outcome: outcome.clone(),
         }));
+        tried_image::store(&session.cluster.uid, session.last_trial.borrow().as_ref());
         Tried {
             findings: report::findings(
                 &outcome,

@@ -109,6 +109,7 @@ impl Example {
                 operator_hold: false,
                 config_hash: None,
                 startup_seconds: 0,
+                probe_seconds: 0,
                 pods,
                 warnings: Vec::new(),
             }),

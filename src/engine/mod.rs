@@ -23,8 +23,8 @@ pub(crate) use emit::Events;
 pub(crate) use leader_evidence::learn_from_logs;
 pub(crate) use observe::observe;
 pub(crate) use stop::{Stop, StopReason, Stopper};
+pub(crate) use upgrade::Verifier;
 pub(crate) use upgrade::{End, Engine, Outcome, catch_up, survey};
-pub(crate) use upgrade::{Verifier, is_locked_by_admission};
 pub(crate) use with_deadlines::WithDeadlines;
 
 use std::time::Duration;

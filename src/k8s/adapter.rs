@@ -62,7 +62,8 @@ pub struct Kube<C> {
     pub(super) locked: Client,
     /// Whether `locked` impersonates the operator's ServiceAccount.
     pub(super) as_operator: bool,
-    pub(super) maintenance_override: bool,
+    /// Whether writes to the objects that the operator manages carry its maintenance annotation.
+    pub(super) uses_maintenance: Cell<bool>,
     pub(super) reference: ClusterRef,
     /// Shared by the adapters that one command creates for this cluster.
     pub(crate) identity: Rc<ClusterIdentity>,
@@ -122,7 +123,7 @@ impl<C: Clock + 'static> Kube<C> {
             as_operator: access.locked.is_some(),
             locked: access.locked.unwrap_or_else(|| access.own.clone()),
             own: access.own,
-            maintenance_override: access.maintenance_override,
+            uses_maintenance: Cell::new(access.maintenance_override),
             reference,
             identity: Rc::default(),
             clock,

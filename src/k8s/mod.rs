@@ -27,7 +27,7 @@ mod trace;
 mod trial;
 mod workload;
 
-pub(crate) use self::operator::account::stopped_operator;
+pub(crate) use self::operator::{account::stopped_operator, admission_lock::LockTest};
 pub use access::{serves_clusters, user};
 pub use adapter::{Access, Kube};
 pub(crate) use chart::remains::{Remains, find as find_remains};

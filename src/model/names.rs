@@ -15,6 +15,11 @@ pub struct ClusterRef {
 }
 
 impl ClusterRef {
+    /// The name of the PodDisruptionBudget that the operator creates for three or more voters.
+    pub(crate) fn operator_budget(&self) -> String {
+        format!("{}-pdb", self.name)
+    }
+
     /// The qualified kind of an OpenBaoCluster, as kubectl prints it.
     pub const RESOURCE: &str = "openbaocluster.openbao.org";
 }

@@ -20,13 +20,14 @@ pub(crate) enum Audience {
     Anyone,
     /// A simulated cluster has no mounts or clients to warn about.
     Rehearsal,
-    /// The guide has shown these findings, and the live view shows each step.
-    Guided(Vec<Finding>),
+    /// A person confirms the plan and watches each step. The guide has already shown these findings.
+    Person(Vec<Finding>),
 }
 
 impl Audience {
-    pub(super) fn skips_warning(&self, message: &str) -> bool {
-        *self == Self::Rehearsal && message == remark::MOUNTS_BY_LOG
+    /// The user can do nothing about this warning.
+    pub(super) fn skips_warning(message: &str) -> bool {
+        message == remark::MOUNTS_BY_LOG
     }
 
     /// The part of an event that is worth printing.
@@ -39,7 +40,7 @@ impl Audience {
                 .collect()
         };
         match (self, event) {
-            (_, EventKind::Warning { message, .. }) if self.skips_warning(message) => None,
+            (_, EventKind::Warning { message, .. }) if Self::skips_warning(message) => None,
             (Self::Rehearsal, EventKind::PreflightDone { findings }) => {
                 let findings = without(findings, &|it| {
                     it.verdict == Verdict::Warn
@@ -48,7 +49,7 @@ impl Audience {
                 });
                 Some(Cow::Owned(EventKind::PreflightDone { findings }))
             }
-            (Self::Guided(known), EventKind::PreflightDone { findings: all }) => {
+            (Self::Person(known), EventKind::PreflightDone { findings: all }) => {
                 let is_quiet =
                     |it: &Finding| matches!(it.verdict, Verdict::Pass | Verdict::Skipped);
                 let findings = without(all, &|it| {
@@ -62,20 +63,20 @@ impl Audience {
                     .any(|it| !is_quiet(it) && remark::of(it, all).is_none());
                 has_news.then_some(Cow::Owned(EventKind::PreflightDone { findings }))
             }
-            (Self::Guided(known), EventKind::Warning { message, .. })
+            (Self::Person(known), EventKind::Warning { message, .. })
                 if known
                     .iter()
                     .any(|it| *message == format!("{}: {}", it.id, it.message)) =>
             {
                 None
             }
-            (Self::Guided(_), EventKind::Planned { plan }) => {
+            (Self::Person(_), EventKind::Planned { plan }) => {
                 let mut plan = plan.clone();
                 plan.step_down_fallback = None;
                 Some(Cow::Owned(EventKind::Planned { plan }))
             }
             (
-                Self::Guided(_),
+                Self::Person(_),
                 EventKind::RunStarted { .. }
                 | EventKind::LeaseAcquired
                 | EventKind::PodReplaced { .. }
@@ -103,7 +104,7 @@ mod tests {
     fn the_guide_repeats_no_warning_but_shows_a_changed_one_and_every_failure() {
         let old = Finding::warn("bao.tls".into(), "expires in May");
         let failed = Finding::fail("raft.in-sync".into(), "behind");
-        let audience = Audience::Guided(vec![old.clone(), failed.clone()]);
+        let audience = Audience::Person(vec![old.clone(), failed.clone()]);
         let shown = |findings| match audience
             .news(&EventKind::PreflightDone { findings })
             .as_deref()

@@ -84,7 +84,7 @@ impl<W: Write> Plain<W> {
 
     /// Whether the result need not repeat this warning. Another stream can have another reader.
     pub(super) fn has_covered(&self, warning: &str, result: Look) -> bool {
-        self.audience.skips_warning(warning)
+        Audience::skips_warning(warning)
             || self.look.terminal && result.terminal && self.warnings.contains(warning)
     }
 
@@ -169,7 +169,7 @@ impl<W: Write> Plain<W> {
         };
         let is_heading = matches!(
             (&self.audience, &event.event),
-            (Audience::Guided(_), EventKind::Planned { .. })
+            (Audience::Person(_), EventKind::Planned { .. })
         );
         if let Some((tone, text)) = wording::event(&news, look)
             && told

@@ -2,12 +2,16 @@
 
 use std::io::{self, Write};
 
+use crate::model::check::waiver::Waiver;
 use crate::model::{config::server_config::ConfigChange, run::plan::Plan, text::redact::REDACTED};
 
 use super::{
     style::{Look, Tone},
     wording::{count, way},
 };
+
+pub(crate) const MAINTENANCE: &str =
+    "your maintenance permission, for the objects that the operator locks";
 
 /// Writes the plan's summary and its numbered steps. Verbose output also shows the internal steps,
 /// and what each step writes.
@@ -23,10 +27,10 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
         .as_ref()
         .map_or("unknown", |leader| leader.as_str());
     let moves = count(u64::from(plan.leader_moves), "leader change");
-    let mut time = format!(
-        "about {} min if pods start within seconds",
-        plan.expected_minutes()
-    );
+    let mut time = format!("about {} min", plan.expected_minutes());
+    if plan.waivers.contains(&Waiver::WaitForUnseal) {
+        time.push_str(", and the time to unseal");
+    }
     if plan.leader_moves > 0 {
         time.push_str("; writes pause for about a second at each leader change");
     }
@@ -49,6 +53,13 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
             look.line(&format!("  {name:<8} "), Tone::Normal, value)
         )?;
     }
+    if plan.uses_maintenance {
+        writeln!(
+            out,
+            "{}",
+            look.line("  access   ", Tone::Normal, MAINTENANCE)
+        )?;
+    }
     if let Some(impact) = &plan.client_impact {
         writeln!(out, "{}", look.line("  clients  ", Tone::Notice, impact))?;
     }
@@ -63,8 +74,13 @@ pub fn write(out: &mut dyn Write, look: Look, plan: &Plan) -> io::Result<()> {
         };
         writeln!(out, "{}", look.line(front, Tone::Notice, text))?;
     }
-    if !plan.waivers.is_empty() {
-        let waivers: Vec<String> = plan.waivers.iter().map(ToString::to_string).collect();
+    // The steps show manual unsealing, which needs no flag at a terminal.
+    let waivers = plan
+        .waivers
+        .iter()
+        .filter(|it| **it != Waiver::WaitForUnseal);
+    let waivers: Vec<String> = waivers.map(ToString::to_string).collect();
+    if !waivers.is_empty() {
         let text = waivers.join(" ");
         writeln!(out, "{}", look.line("  waived   ", Tone::Notice, &text))?;
     }
@@ -168,6 +184,8 @@ mod tests {
             config_changes: Vec::new(),
             client_impact: None,
             step_down_fallback: None,
+            probe_seconds: None,
+            uses_maintenance: false,
             waivers: vec![Waiver::AcceptOneWay],
         };
         let mut out = Vec::new();
@@ -180,11 +198,11 @@ mod tests {
             String::from_utf8(out).expect("UTF-8"),
             "\nvault/prod, 2.6.2 -> 2.7.2\n\x20 image    openbao:2.7.2\n\x20 order    \
              leader-last: prod-1 leads\n\x20 leader   prod-1 now, 1 leader change expected\n\x20 \
-             time     about 1 min if pods start within seconds; writes pause for about a second \
-             at each leader change\n\x20 waived   --accept-one-way\n\n\x20  1. replace \
-             prod-2\n\x20     writes pods/prod-2 eviction\n\x20  2. step prod-1 down\n\x20     \
-             writes sys/step-down\n\x20 --- point of no return: after the step above, a 2.6.2 \
-             server cannot become leader again\n\x20  3. verify\n\n"
+             time     about 1 min; writes pause for about a second at each leader change\n\x20 \
+             waived   --accept-one-way\n\n\x20  1. replace prod-2\n\x20     writes pods/prod-2 \
+             eviction\n\x20  2. step prod-1 down\n\x20     writes sys/step-down\n\x20 --- point \
+             of no return: after the step above, a 2.6.2 server cannot become leader again\n\x20  \
+             3. verify\n\n"
         );
 
         plan.steps

@@ -27,6 +27,7 @@ use super::{
 struct Digest {
     findings: Vec<Finding>,
     accepted: Vec<&'static str>,
+    to_confirm: Vec<&'static str>,
     minor: u64,
     /// The date of the version data, which is removed from the messages.
     date: Option<String>,
@@ -55,6 +56,7 @@ impl Digest {
                 Some(Brief::Accepted(risk)) if !digest.accepted.contains(&risk) => {
                     digest.accepted.push(risk);
                 }
+                Some(Brief::ToConfirm(risk)) => digest.to_confirm.push(risk),
                 Some(Brief::Counted) => digest.minor += 1,
                 Some(Brief::Accepted(_) | Brief::Omitted) => {}
             }
@@ -71,12 +73,20 @@ impl Digest {
     }
 
     fn write_accepted(&self, out: &mut dyn Write, look: Look, indent: &str) -> io::Result<()> {
-        if self.accepted.is_empty() {
-            return Ok(());
+        for (label, risks) in [
+            ("accepted", &self.accepted),
+            ("to confirm", &self.to_confirm),
+        ] {
+            if !risks.is_empty() {
+                let front = format!("{indent}{label}: ");
+                writeln!(
+                    out,
+                    "{}",
+                    look.line(&front, Tone::Normal, &risks.join(", "))
+                )?;
+            }
         }
-        let front = format!("{indent}accepted: ");
-        let risks = self.accepted.join(", ");
-        writeln!(out, "{}", look.line(&front, Tone::Normal, &risks))
+        Ok(())
     }
 }
 
@@ -91,10 +101,10 @@ pub(crate) fn heading(look: Look, findings: &[Finding]) -> String {
 /// # Errors
 /// When the output cannot be written to.
 pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::Result<()> {
-    // A terminal shows the checks that passed or were skipped only with `-v`. If none passed, as
+    // The checks that passed or were skipped are shown only with `-v`. If none passed, as
     // can happen with `--only`, the reasons for skipping are the whole result.
     let has_passed = report.findings.iter().any(|it| it.verdict == Verdict::Pass);
-    let is_brief = look.terminal && !look.is_verbose() && has_passed;
+    let is_brief = !look.is_verbose() && has_passed;
     let mut title = "Preflight".to_owned();
     if let Some(cluster) = &report.cluster {
         title = format!("{title} of {cluster}");
@@ -140,10 +150,6 @@ pub fn write(out: &mut dyn Write, look: Look, report: &PreflightReport) -> io::R
     };
     writeln!(out)?;
     digest.write_accepted(out, look, "")?;
-    if is_brief {
-        let hint = "To see the checks that passed, and why others were skipped, pass -v.";
-        writeln!(out, "{}", look.line("", Tone::Normal, hint))?;
-    }
     writeln!(out, "{}", look.line("", tone, &text))
 }
 
@@ -379,10 +385,7 @@ mod tests {
                 .collect()
         };
         let brief = shown(ExitCode::Ok, Detail::Usual);
-        assert_eq!(
-            rows(&brief),
-            ["auth.login", "version.behavior", "bao.auto-unseal"]
-        );
+        assert_eq!(rows(&brief), ["version.behavior", "bao.auto-unseal"]);
         assert!(
             brief.ends_with(
                 "accepted: irreversible upgrade, plain HTTP\n1 passed, 2 warnings, 1 note with -v \
@@ -390,11 +393,15 @@ mod tests {
             ),
             "{brief}"
         );
-        for whole in [
-            shown(ExitCode::Ok, Detail::Verbose),
-            shown(ExitCode::PreflightWarned, Detail::Usual),
+        let warnings = findings.iter().filter(|it| it.verdict == Verdict::Warn);
+        for (whole, wanted) in [
+            (shown(ExitCode::Ok, Detail::Verbose), findings.len()),
+            (
+                shown(ExitCode::PreflightWarned, Detail::Usual),
+                warnings.count(),
+            ),
         ] {
-            assert_eq!(rows(&whole).len(), findings.len(), "{whole}");
+            assert_eq!(rows(&whole).len(), wanted, "{whole}");
             assert_eq!(whole.matches(remark::DATA_DATE).count(), 1, "{whole}");
         }
     }
@@ -429,28 +436,12 @@ mod tests {
         write(&mut out, Look::default(), &report).expect("written");
         assert_eq!(
             String::from_utf8(out).expect("UTF-8"),
-            "Preflight\n\nkube\n\x20 [ok]   kube.reachable  API server 1.33\n\x20 [FAIL] \
+            "Preflight\n\nkube\n\x20 [FAIL] \
              kube.admission  patch statefulsets is denied\n\x20                        -> add \
              --as-operator\n\x20                        -> or \
              --maintenance-override\n\nraft\n\x20 [?]    raft.in-sync    prod-2 does not \
              answer\n\n1 passed, 1 failed, 1 could not be evaluated; see kube.admission, \
              raft.in-sync\n"
-        );
-        let mut out = Vec::new();
-        let terminal = true;
-        write(
-            &mut out,
-            Look {
-                terminal,
-                ..Look::default()
-            },
-            &report,
-        )
-        .expect("written");
-        let text = String::from_utf8(out).expect("UTF-8");
-        assert!(
-            text.contains("is denied") && !text.contains("kube.reachable"),
-            "{text}"
         );
     }
 }

@@ -30,6 +30,19 @@ pub fn can_ask() -> bool {
     io::stdin().is_terminal()
 }
 
+/// Lets a command that has read a pipe to its end ask on the terminal, if it shows its output there.
+pub(crate) fn reopen_terminal() {
+    if io::stderr().is_terminal()
+        && let Ok(terminal) = std::fs::File::options()
+            .read(true)
+            .write(true)
+            .open("/dev/tty")
+    {
+        // After a failure, the command runs as it does without a terminal.
+        let _ = rustix::stdio::dup2_stdin(terminal);
+    }
+}
+
 /// Prompts on the process's terminal. `yes` skips the prompt, unless the user must type a
 /// confirmation `word`.
 ///

@@ -1,4 +1,4 @@
-//! The questions of the guided upgrade. Each function blocks until the user has answered.
+//! The questions that precede a plan. Each function blocks until the user has answered.
 
 use std::io::{self, Write as _};
 
@@ -97,25 +97,20 @@ pub(crate) fn select(
 pub(crate) fn text(
     look: Look,
     question: &str,
-    default: &str,
+
     objection: fn(&str) -> Option<String>,
 ) -> Result<String, Unanswered> {
     let validator = move |answer: &str| {
         let objection = objection(answer).map(|it| printable(&it).into_owned());
         Ok(objection.map_or(Validation::Valid, |it| Validation::Invalid(it.into())))
     };
-    let prompt = Text::new(question)
-        .with_default(default)
-        .with_validator(validator);
+    let prompt = Text::new(question).with_validator(validator);
     Ok(prompt.with_render_config(style(look)).prompt()?)
 }
 
 pub(crate) fn secret(look: Look, question: &str) -> Result<SecretString, Unanswered> {
     let prompt = Password::new(question)
         .without_confirmation()
-        .with_display_mode(PasswordDisplayMode::Masked)
-        .with_validator(inquire::validator::ValueRequiredValidator::new(
-            "Enter a token, or press Ctrl-C",
-        ));
+        .with_display_mode(PasswordDisplayMode::Masked);
     Ok(prompt.with_render_config(style(look)).prompt()?.into())
 }

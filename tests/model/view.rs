@@ -128,6 +128,7 @@ impl Fixed {
                 operator_hold: false,
                 config_hash: None,
                 startup_seconds: 0,
+                probe_seconds: 0,
                 pods: Vec::new(),
                 warnings: Vec::new(),
             }),

@@ -21,7 +21,7 @@ pub(super) enum Class {
 pub(super) fn is_portable(name: &str) -> bool {
     matches!(
         name.trim_start_matches('-'),
-        "context" | "kind" | "api-group" | "as-operator" | "allow-plain-http" | "tls-server-name"
+        "context" | "kind" | "api-group" | "as-operator" | "tls-server-name"
     ) || of(name) == Some(Class::Kept)
 }
 

@@ -37,6 +37,14 @@ impl ApiServer {
         }
     }
 
+    /// Names a cluster in the prompt for a token, where an address would read as the token's destination.
+    pub(crate) fn describe_briefly(&self, cluster: &ClusterRef) -> String {
+        match &self.context {
+            Some(context) => format!("{cluster} (context {context})"),
+            None => cluster.to_string(),
+        }
+    }
+
     /// Converts the failure of one of a command's initial reads into an error with next steps.
     pub(crate) fn unread(&self, error: PortError) -> Error {
         match error {

@@ -25,6 +25,7 @@ use crate::{
         check::{missing_flag::MissingFlag, waiver::Waiver},
         cluster::Cluster,
         exit_code::ExitCode,
+        kubernetes::endpoint::Route,
         names::is_name,
     },
 };
@@ -94,6 +95,7 @@ pub(super) async fn choose(
     access: &AccessArgs,
     used: Use<'_>,
     given: Option<GivenToken>,
+    route: Route,
     kubernetes: &KubeSession<SystemClock>,
     cluster: &Cluster,
 ) -> Result<Credential, Error> {
@@ -126,8 +128,12 @@ pub(super) async fn choose(
             .await
             .map(Credential::from)
     };
-    let lacks_plain_http_consent = cluster.spec.plain_http && !access.allow_plain_http;
+    // A port-forward is encrypted up to the pod's node.
+    let lacks_plain_http_consent =
+        cluster.spec.plain_http && route == Route::Direct && !access.allow_plain_http;
     let may_ask = proof == Proof::CertificateOrId && !lacks_plain_http_consent;
+    let answer = &kubernetes.kube.identity.owns_stored_token;
+    let earlier_answer = answer.get();
     let given = match given {
         Some(source) => Some(source.into()),
         None => explicit(access, kubernetes, cluster)?,
@@ -148,7 +154,10 @@ pub(super) async fn choose(
             })
         }
     };
-    if let Some(TokenSource::Withheld(why)) = credential.as_ref().map(|it| &it.source) {
+    // A user who has just answered the question knows why.
+    if let Some(TokenSource::Withheld(why)) = credential.as_ref().map(|it| &it.source)
+        && answer.get() == earlier_answer
+    {
         tracing::warn!("{why}");
     }
     let mut missing_flags = match &credential {
@@ -158,7 +167,8 @@ pub(super) async fn choose(
     let mut why =
         "no token was found; run `bao login`, set BAO_TOKEN, or pass --token-file or --auth-role";
     if lacks_plain_http_consent {
-        why = "the servers do not use TLS, so sending them a token requires --allow-plain-http";
+        why = "the servers do not use TLS, so sending them a token directly requires \
+               --allow-plain-http";
         missing_flags.push(MissingFlag::AllowPlainHttp);
         credential = None;
     }

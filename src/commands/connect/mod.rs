@@ -1,5 +1,6 @@
 //! Connects to a real cluster's API server and OpenBao servers, as the flags specify.
 
+pub(super) mod admission_lock;
 pub(super) mod api_server;
 mod bao_cli;
 mod ca_reload;
@@ -172,13 +173,13 @@ impl KubeSession<SystemClock> {
             .map(|account| connection.impersonating(account))
             .transpose()
             .map_err(unconfigured)?;
-        let maintenance = lock.is_some_and(|lock| lock.maintenance_override);
+
         let mut kube = Kube::new(
             ClusterRef { namespace, name },
             k8s::Access {
                 own: client.clone(),
                 locked,
-                maintenance_override: maintenance,
+                maintenance_override: lock.is_some_and(|lock| lock.maintenance_override),
             },
             Rc::new(clock),
         )
@@ -206,7 +207,7 @@ impl KubeSession<SystemClock> {
             in_cluster: connection.is_in_cluster(),
             own: client,
             operator,
-            maintenance,
+            needs_impersonation: false,
             request_timeout: target.request_timeout,
             first_reads,
         })
@@ -251,7 +252,7 @@ impl KubeSession<SystemClock> {
 
     /// Like `open_session`. `token` replaces the credential that the flags would select.
     pub(super) async fn open_session_with(
-        self,
+        mut self,
         mut cluster: Cluster,
         access: &AccessArgs,
         used: Use<'_>,
@@ -264,6 +265,9 @@ impl KubeSession<SystemClock> {
             Route::Direct
         };
         Box::pin(self.kube.remember_claims(&cluster)).await;
+        if !matches!(used, Use::Read) {
+            Box::pin(self.prepare_for_lock(&cluster)).await;
+        }
         let found = Box::pin(listeners::endpoints(&self, &mut cluster, route)).await;
         let endpoints = found.clone().ok();
         // A commit that has turned TLS on without a certificate has no CA either, and its revert needs none.
@@ -298,7 +302,10 @@ impl KubeSession<SystemClock> {
         let servers = OwnServers { streams, identity };
         let transport =
             TlsTransport::new(servers, self.clock, names, security)?.with_plain_pods(mixed_tls);
-        let credential = Box::pin(credential::choose(access, used, token, &self, &cluster)).await?;
+        let credential = Box::pin(credential::choose(
+            access, used, token, route, &self, &cluster,
+        ))
+        .await?;
         let scope = credential.scope.as_ref();
         // `token_conditions` tells the user at startup which servers may receive the `bao` CLI's
         // token. Omit it if that token is only a fallback for the login.

@@ -70,6 +70,9 @@ pub(super) async fn only_cluster(
             let missing = format!("namespace {namespace} has no {missing}");
             Err(elsewhere::not_found(client, &clock, first_reads, namespace, missing).await)
         }
+        Err(error @ PortError::Forbidden(_)) => Err(server.unread(error).hint(format!(
+            "If the cluster is not in namespace {namespace}, pass -n NAMESPACE"
+        ))),
         Err(error) => Err(server.unread(error)),
     }
 }

@@ -102,7 +102,8 @@ pub(crate) struct KubeSession<C> {
     /// A client with the user's own identity, which does not impersonate the operator.
     pub(crate) own: k8s::Client,
     pub(crate) operator: Option<OperatorAccount>,
-    pub(crate) maintenance: bool,
+    /// Whether only `--as-operator` would pass the operator's admission lock, and the user may use it.
+    pub(crate) needs_impersonation: bool,
     /// How long one request to the API server may take.
     pub(crate) request_timeout: Duration,
     pub(crate) first_reads: FirstReads,
@@ -125,6 +126,8 @@ pub(crate) struct Session<T, C> {
     pub(crate) no_trust: Option<Error>,
     /// The flags that the user must add before baoctl can reach the servers or send them a token.
     pub(crate) missing_flags: Vec<MissingFlag>,
+    /// Whether the token is the result of a question, so that the user knows its source.
+    pub(crate) has_asked_for_token: bool,
     pub(crate) clients: PodClients,
     pub(crate) caller: Caller,
     /// The sessions of a guided upgrade share this.
@@ -351,6 +354,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
             token_conditions: None,
             no_trust: None,
             missing_flags: Vec::new(),
+            has_asked_for_token: false,
             clients: PodClients::default(),
             caller: Caller::default(),
             last_trial: Rc::default(),
@@ -377,8 +381,11 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
 }
 
 impl<T: Transport, C: Clock + 'static> Session<T, C> {
-    /// Prints where the token and the CA come from.
+    /// Prints where the token and the CA come from, unless the user cannot be in doubt about the token.
     pub(crate) fn announce_credentials(&self, screen: Screen) {
+        if (self.access.jwt || self.has_asked_for_token) && !screen.err.is_verbose() {
+            return;
+        }
         let token = self
             .nodes
             .token_source()
@@ -471,17 +478,12 @@ impl<T, C> Session<T, C> {
     pub(crate) fn intent(&self) -> Intent {
         Intent {
             as_operator: self.as_operator(),
-            maintenance: self.maintenance(),
+            needs_impersonation: self.kubernetes.needs_impersonation,
             caller: self.caller,
             lacks_plain_http_consent: self.missing_flags == [MissingFlag::AllowPlainHttp],
             is_simulated: self.is_simulated,
             ..Intent::new(self.cluster.reference.clone())
         }
-    }
-
-    /// Whether `--maintenance-override` is in use.
-    pub(crate) const fn maintenance(&self) -> bool {
-        self.kubernetes.maintenance
     }
 }
 

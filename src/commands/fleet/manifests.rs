@@ -23,8 +23,8 @@ use crate::{
     cli::{fleet::FleetManifestsArgs, reports::ReportArgs, target::TargetArgs},
     commands::{
         connect::{first_reads::Sharing, for_upgrade},
+        platform::strategy_of,
         platform::{CHART, Conventions, LoginDefaults, OPERATOR},
-        preflight::strategy_of,
         rbac::{self, Account},
         shown,
     },
@@ -343,7 +343,7 @@ async fn locate(clusters: &RealClusters, mut member: Member) -> Result<Located, 
         omits_credentials: false,
         holds_rollout: kubernetes.kube.chart_hold() != ChartHold::Unneeded,
         operator: kubernetes.operator.map(|it| (it.namespace, it.name)),
-        maintenance: request.change.lock.maintenance_override,
+
         sets_image: member.sets_image(),
         logs_in_as: request.change.access.service_account,
     };

@@ -358,6 +358,7 @@ impl Shared {
             accepted_doubts: Vec::new(),
             typed: goal_flags.into_iter().flatten().fold(typed, Typed::with),
             is_unattended: false,
+            has_person: false,
             target,
             screen: self.screen,
             cluster: Some(member.id.cluster.name.clone()),

@@ -18,7 +18,7 @@ use crate::{
         connect::session::{KubeSession, Session},
         output::{recording::Recording, suggestions::Suggestions},
         platform::Conventions,
-        preflight::strategy_of,
+        platform::strategy_of,
         request::Request,
         status,
         upgrade::{Invocation, execute},

@@ -1,18 +1,12 @@
 //! Runs the preflight checks, and turns the flags that they ask for into questions.
 
-use std::{env, path::PathBuf};
-
 use super::{
     Guide,
     environment::{Environment, SessionOf},
 };
 use crate::{
     cli::{self, preflight::PreflightArgs},
-    commands::{
-        files,
-        preflight::{self, ReportContext, snapshot_files::first_unused_path},
-        snapshot::check_destination,
-    },
+    commands::preflight::{self, ReportContext, confirmed::covered_flag},
     error::Error,
     model::{
         advice::next_step::NextStep,
@@ -31,7 +25,6 @@ use crate::{
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Question {
     Token,
-    Impersonation,
     Unpause,
     Downtime,
     ManualUnseal,
@@ -42,7 +35,7 @@ impl Question {
     fn of(finding: &Finding) -> Option<Self> {
         match finding.missing_flags.first() {
             _ if finding.verdict != Verdict::Fail => None,
-            Some(MissingFlag::AsOperator) => Some(Self::Impersonation),
+
             Some(MissingFlag::EndPause) if finding.id == CheckId::OperatorTemplate => {
                 Some(Self::Unpause)
             }
@@ -74,7 +67,7 @@ fn triage<'a>(
     open.dedup_by_key(|(question, _)| *question);
     // Only more access can let baoctl evaluate a check that it could not.
     let may_clear = others.iter().all(|it| it.verdict == Verdict::Unknown)
-        && open.iter().any(|(it, _)| *it <= Question::Impersonation);
+        && open.iter().any(|(it, _)| *it == Question::Token);
     if others.is_empty() || may_clear {
         Ok(open)
     } else {
@@ -87,12 +80,6 @@ fn applies_after_migration(finding: &Finding) -> bool {
         || finding.id.is_of_version()
             && finding.id != CheckId::VersionRemovedStorage
             && finding.verdict != Verdict::Unknown
-}
-
-/// No shell expands a name that the user types at a question.
-fn expanded(file: &str) -> PathBuf {
-    let home = file.strip_prefix("~/").zip(env::home_dir());
-    home.map_or_else(|| file.into(), |(rest, home)| home.join(rest))
 }
 
 impl<E: Environment> Guide<'_, E> {
@@ -129,14 +116,17 @@ impl<E: Environment> Guide<'_, E> {
                 return Ok((session, findings));
             }
             for (question, finding) in &open {
-                self.ask(*question, finding).await?;
+                if *question == Question::Token {
+                    let why = Some(finding.message.as_str());
+                    Box::pin(self.login.ask_for_token(&self.user, self, session, why)).await?;
+                    session = self.log_in().await?;
+                } else {
+                    self.ask(*question, finding, &session).await?;
+                }
                 asked.push(*question);
             }
-            self.user.say("");
-            if open
-                .first()
-                .is_none_or(|(it, _)| *it <= Question::Impersonation)
-            {
+            // The new account of the operator's login can show that the login does not work.
+            if open.is_empty() {
                 session = self.log_in().await?;
             }
         }
@@ -175,6 +165,7 @@ impl<E: Environment> Guide<'_, E> {
 
             screen: Some(self.user.screen),
             is_guided: true,
+            has_person: false,
             takes_over: request.driver_change.takes_over(),
         };
         let report =
@@ -189,45 +180,31 @@ impl<E: Environment> Guide<'_, E> {
         }
     }
 
-    async fn ask(&mut self, question: Question, finding: &Finding) -> Result<(), Error> {
+    async fn ask(
+        &mut self,
+        question: Question,
+        finding: &Finding,
+        session: &SessionOf<E>,
+    ) -> Result<(), Error> {
+        if let Some(flag) = covered_flag(finding, session, self.typed.has("--snapshot")) {
+            self.answer(flag);
+            return Ok(());
+        }
         let found = sentence(&finding.message);
         let (consequence, text) = match question {
-            Question::Token => return self.ask_for_token(Some(&finding.message)).await,
-            Question::Snapshot => return self.ask_for_snapshot(&found).await,
+            // The finding then refuses the upgrade, and names its flag.
+            Question::Token | Question::Snapshot => return Ok(()),
             Question::Downtime => (found.as_str(), "Accept the downtime?"),
             Question::Unpause => (
                 "The operator must render the new pod template, but spec.paused is set. While it \
                  runs, it undoes manual changes to its objects.",
                 "Unpause the operator for a few seconds?",
             ),
-            Question::ManualUnseal => (found.as_str(), "Will you unseal each new pod?"),
-            Question::Impersonation => (
-                "The operator's admission policy denies your writes, so baoctl would send those \
-                 as the operator's ServiceAccount.",
-                "Impersonate the operator?",
-            ),
+            Question::ManualUnseal => (found.as_str(), "Will you unseal them?"),
         };
         self.user.require(consequence, text).await?;
+        self.user.say("");
         finding.missing_flags.iter().for_each(|it| self.answer(it));
-        Ok(())
-    }
-
-    async fn ask_for_snapshot(&mut self, consequence: &str) -> Result<(), Error> {
-        self.user.begin(consequence);
-        let default = files::private(&self.cluster, &format!("{}.snap", self.cluster.name));
-        let default =
-            default.map_or_default(|it| first_unused_path(&it, None).display().to_string());
-        let objection = |file: &str| {
-            let checked = check_destination(&expanded(file), false, "");
-            checked.err().map(|it| it.to_string()).or(file
-                .is_empty()
-                .then(|| "Enter the name of a file".to_owned()))
-        };
-        let file = self
-            .user
-            .ask(|it| it.text("Snapshot file:", default, objection))
-            .await?;
-        self.answer(MissingFlag::Snapshot(expanded(&file).display().to_string()));
         Ok(())
     }
 

@@ -2,7 +2,7 @@
 
 use std::cmp::Ordering;
 
-use super::{Guide, Seen, environment::Environment, user::User};
+use super::{Guide, Seen, environment::Environment};
 use crate::{
     cli::target::TargetArgs,
     commands::{
@@ -11,6 +11,7 @@ use crate::{
             elsewhere::{self, Found},
             session::KubeSession,
         },
+        dialog::user::User,
         preflight::pending,
         status::all_namespaces::filter,
         version,
@@ -22,7 +23,11 @@ use crate::{
     error::Error,
     k8s::Comparing,
     model::{
-        check::CheckId, evidence::Evidence, names::ClusterRef, version::Version,
+        check::CheckId,
+        evidence::Evidence,
+        exit_code::ExitCode,
+        names::{ClusterRef, is_name},
+        version::Version,
         version_data::VersionData,
     },
     ui::wording::count,
@@ -62,10 +67,9 @@ pub(super) async fn cluster(
     let (chosen, is_confirmed) = match &found[..] {
         // The user may be allowed to read a cluster without listing it. Otherwise this explains the failure.
         [] => {
-            let kubernetes = KubeSession::open_to_read(&user.destinations, target, name).await?;
             return Ok(Selection {
                 context,
-                cluster: kubernetes.cluster().await?.reference,
+                cluster: Box::pin(read_unlisted(target, name, user)).await?,
                 needs_kind: false,
                 is_confirmed: true,
             });
@@ -96,6 +100,35 @@ pub(super) async fn cluster(
         needs_kind: has_twin(chosen),
         is_confirmed,
     })
+}
+
+/// A Role shows its cluster only to a user who knows the namespace, so this asks for it.
+async fn read_unlisted(
+    target: &TargetArgs,
+    name: Option<&str>,
+    user: &User,
+) -> Result<ClusterRef, Error> {
+    let read = async |target: &TargetArgs| {
+        let kubernetes = KubeSession::open_to_read(&user.destinations, target, name).await?;
+        Ok::<_, Error>(kubernetes.cluster().await?.reference)
+    };
+    let found = Box::pin(read(target)).await;
+    let is_forbidden = found
+        .as_ref()
+        .is_err_and(|it| it.exit_code() == ExitCode::Unreachable);
+    if !is_forbidden || target.namespace.is_some() {
+        return found;
+    }
+    user.say("No cluster is in the namespaces that you may list.");
+    let objection = |it: &str| (!is_name(it)).then(|| "Enter the name of a namespace".to_owned());
+    let namespace = user
+        .ask(|it| it.text("Namespace of the cluster:", objection))
+        .await?;
+    Box::pin(read(&TargetArgs {
+        namespace: Some(namespace),
+        ..target.clone()
+    }))
+    .await
 }
 
 /// The oldest version that a server reports, or else the one that the cluster declares.

@@ -52,13 +52,15 @@ impl<E: Environment> Guide<'_, E> {
         {
             flags = flags.with(MissingFlag::AcceptOneWay(Some(OneWayLimit::of(to))));
         }
-        let tagged = |image| image_version::by_tag(image, &seen.observed);
-        let is_declared = seen.template_image().and_then(tagged).is_some()
-            && !["--set-image", "--restart", "--until-point-of-no-return"]
-                .iter()
-                .any(|it| flags.has(it));
-        if !is_declared {
+        let is_single_run = ["--restart", "--take-over", "--until-point-of-no-return"]
+            .iter()
+            .any(|it| flags.has(it));
+        if is_single_run {
             return self.command_with(&flags).arg("--yes");
+        }
+        let tagged = |image| image_version::by_tag(image, &seen.observed);
+        if seen.template_image().and_then(tagged).is_none() || flags.has("--set-image") {
+            return self.command_with(&flags).arg("--unattended");
         }
         let flags = flags.without("--to").without("--image");
         let command = Command::baoctl("upgrade rolling", &self.cluster);

@@ -1,6 +1,5 @@
 //! How the guide reaches a cluster and runs a command. Tests use the simulated cluster.
 
-use super::user::User;
 use crate::{
     bao::{TokenSource, Transport},
     commands::{
@@ -8,6 +7,7 @@ use crate::{
             Tls, for_upgrade,
             session::{AccountJwt, Session},
         },
+        dialog::user::User,
         process::clock::SystemClock,
         repair::{self, Finished, Input},
         request::Request,

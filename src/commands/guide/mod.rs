@@ -10,9 +10,7 @@ pub(super) mod environment;
 mod login;
 mod migration;
 mod restart;
-pub(super) mod terminal;
-mod unrevoked;
-pub(super) mod user;
+
 mod values;
 mod waiting;
 
@@ -20,19 +18,24 @@ use std::{
     cell::{Cell, RefCell},
     ffi::OsString,
     rc::Rc,
-    time::Duration,
 };
 
 pub(super) use self::choices::Selection;
 use self::{
     environment::{Environment, Real, SessionOf, TokenOf},
-    login::Token,
     restart::Way,
-    terminal::Console,
-    user::User,
 };
 use super::{
-    output::suggestions::Suggestions, preflight::strategy_of, process::signals, request::Request,
+    dialog::{
+        login::{Login, POLL},
+        terminal::Console,
+        user::User,
+    },
+    output::suggestions::Suggestions,
+    platform::strategy_of,
+    preflight::confirmed::default_snapshot,
+    process::signals,
+    request::Request,
 };
 use crate::{
     bao::TokenSource,
@@ -58,9 +61,6 @@ use crate::{
     ui::{Format, Screen, audience::Audience, prompt},
 };
 
-/// How often to observe the cluster while waiting for the user.
-const POLL: Duration = Duration::from_secs(2);
-
 const RESUME: &str = "resume";
 
 struct Guide<'a, E> {
@@ -70,8 +70,6 @@ struct Guide<'a, E> {
     versions: &'a VersionData,
     user: User,
     cluster: ClusterRef,
-    /// `None` for the in-cluster configuration.
-    context: Option<String>,
     /// See [`choices::Selection::is_confirmed`].
     is_confirmed: bool,
     subcommand: &'static str,
@@ -82,9 +80,7 @@ struct Guide<'a, E> {
     typed: Typed,
     /// The waivers of the doubts that the user has accepted. They do not belong in a pipeline.
     accepted_doubts: Vec<CheckId>,
-    token: Token,
-    /// Whether a leader has told whether the token is an administrator's.
-    has_checked_token: bool,
+    login: Login,
     has_paused: Cell<bool>,
     /// The pause that the cluster had at the start. Any other one stops the guide.
     known_pause: Option<PauseRequest>,
@@ -176,9 +172,9 @@ pub(super) async fn run_in(
     if selection.needs_kind {
         typed = typed.with("--kind statefulset");
     }
-    let context = selection.context;
+
     // The user runs the printed commands later, when another context may be the current one.
-    if let Some(context) = &context {
+    if let Some(context) = &selection.context {
         typed = typed.with(format!("--context {context}"));
     }
     user.suggestions = Suggestions::of(&typed);
@@ -189,15 +185,13 @@ pub(super) async fn run_in(
         versions,
         user,
         cluster: selection.cluster,
-        context,
         is_confirmed: selection.is_confirmed,
         subcommand: RESUME,
         to: None,
         image: arguments.image.clone(),
         typed,
         accepted_doubts: Vec::new(),
-        token: Token::Found,
-        has_checked_token: false,
+        login: Login::default(),
         has_paused: Cell::new(false),
         known_pause: None,
         in_menu: &[],
@@ -316,13 +310,9 @@ impl<E: Environment> Guide<'_, E> {
             .any(|it| self.typed.has(it));
         if is_reversible
             && !is_decided
-            && !seen.session.is_simulated
-            && let Some(directory) = super::files::private(&self.cluster, ".")
+            && let Some(flag) = default_snapshot(&seen.session)
         {
-            self.answer(format!(
-                "--snapshot {}",
-                directory.components().as_path().display()
-            ));
+            self.answer(flag);
         }
     }
 
@@ -342,23 +332,11 @@ impl<E: Environment> Guide<'_, E> {
                 .into_iter()
                 .filter(|it| self.in_menu.contains(&it.id)),
         );
-        let unchecked = Box::pin(self.withhold_token(&session)).await?;
-        let request = self.request()?;
-        let is_running = Cell::new(true);
-        let run = async {
-            let ended = self
-                .environment
-                .upgrade(request, &session, Audience::Guided(self.shown.clone()))
-                .await;
-            is_running.set(false);
-            ended
-        };
-        let login = async { Self::log_in_later(unchecked?, &session, &is_running).await };
-        let (ended, token) = futures::join!(Box::pin(run), Box::pin(login));
-        if let Some(token) = token {
-            self.token = token;
-        }
-        ended
+        let audience = Audience::Person(self.shown.clone());
+        let run = self
+            .environment
+            .upgrade(self.request()?, &session, audience);
+        Box::pin(self.login.during(self, &session, run)).await
     }
 
     fn answer(&mut self, flag: impl std::fmt::Display) {
@@ -395,7 +373,7 @@ impl<E: Environment> Guide<'_, E> {
         })
     }
 
-    async fn open(&self, token: Option<TokenOf<E>>) -> Result<SessionOf<E>, Error> {
+    async fn connect(&self, token: Option<TokenOf<E>>) -> Result<SessionOf<E>, Error> {
         let mut session = Box::pin(
             self.environment
                 .connect(&self.user, &self.request()?, token),
@@ -413,7 +391,7 @@ impl<E: Environment> Guide<'_, E> {
     }
 
     async fn observe(&self) -> Result<Seen<E>, Error> {
-        let session = self.open(Some(TokenSource::None)).await?;
+        let session = self.connect(Some(TokenSource::None)).await?;
         let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         Ok(Seen { session, observed })
     }

@@ -3,8 +3,8 @@
 use std::{borrow::Cow, path::Path, time::Duration};
 
 use super::{
-    proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot, settings,
-    snapshot_files::LocalFiles, unseal_test,
+    confirmed::covered_flag, proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot,
+    settings, snapshot_files::LocalFiles, unseal_test,
 };
 use crate::{
     bao::Transport,
@@ -45,6 +45,7 @@ use crate::{
 };
 
 /// How a command runs the checks.
+#[derive(Clone)]
 pub(crate) struct Options<'a> {
     pub(crate) intent: Intent,
     pub(crate) proposal: Option<&'a Proposal>,
@@ -71,6 +72,36 @@ pub(crate) struct Checked<'a, T, C> {
 
 /// Completes the run's record, and checks the run. Every command checks its work here.
 pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
+    session: &'a Session<T, C>,
+    mut options: Options<'a>,
+    reading: &'a Reading,
+    run: &mut Run,
+) -> Checked<'a, T, C> {
+    let unchecked = run.record.clone();
+    let checked = Box::pin(check_once(session, options.clone(), reading, run)).await;
+    let intent = &mut options.intent;
+    if !intent.has_person {
+        return checked;
+    }
+    let findings = checked.evaluation.findings.iter();
+    let flags: Vec<MissingFlag> = findings
+        .filter_map(|it| covered_flag(it, session, intent.snapshot.is_some()))
+        .collect();
+    if flags.is_empty() {
+        return checked;
+    }
+    for flag in flags {
+        match flag {
+            MissingFlag::Snapshot(directory) => intent.snapshot = Some(directory.into()),
+            _ => intent.waivers.push(Waiver::WaitForUnseal),
+        }
+    }
+    // Further checks apply with these flags, such as those of the disk and of the liveness probe.
+    run.record = unchecked;
+    Box::pin(check_once(session, options, reading, run)).await
+}
+
+async fn check_once<'a, T: Transport, C: Clock + Clone + 'static>(
     session: &'a Session<T, C>,
     options: Options<'a>,
     reading: &'a Reading,

@@ -1,6 +1,8 @@
 //! `baoctl preflight`: runs the checks and the trial of an upgrade, and changes no server.
 
 pub(super) mod check_ids;
+mod command;
+pub(super) mod confirmed;
 pub(super) mod early_snapshot;
 pub(super) mod evaluation;
 pub(super) mod first_observation;
@@ -20,6 +22,7 @@ pub(super) mod unseal_test;
 
 use std::{collections::BTreeSet, time::Duration};
 
+pub(super) use self::command::run;
 use self::{
     evaluation::{Checked, Options, check},
     first_observation::FirstObservation,
@@ -28,14 +31,10 @@ use self::{
     refusal::{has_warning, refusal},
 };
 use super::{
-    connect::{
-        Use,
-        first_reads::{FirstReads, Sharing},
-        session::{KubeSession, Session},
-    },
-    output::{reports, suggestions::Suggestions},
-    process::{run_id::nonce, signals},
-    shown, snapshot,
+    connect::session::Session,
+    platform::strategy_of,
+    process::run_id::nonce,
+    snapshot,
     trial::{self, LeaderAccess, Planned},
 };
 use crate::decide::{
@@ -44,10 +43,7 @@ use crate::decide::{
 };
 use crate::{
     bao::Transport,
-    cli::{
-        Cli,
-        preflight::{FailOn, PreflightArgs, StrategyArg},
-    },
+    cli::preflight::{FailOn, PreflightArgs, StrategyArg},
     decide::{
         assessment::assess,
         facts::storage_type,
@@ -65,10 +61,11 @@ use crate::{
     error::Error,
     k8s::Manifests,
     model::{
-        advice::{command::Command, next_step::NextStep},
         check::{
             CheckId,
             finding::{self, Finding},
+            missing_flag::MissingFlag,
+            remark::Remark,
             waiver::Waiver,
         },
         cluster::Cluster,
@@ -78,9 +75,8 @@ use crate::{
         fleet::FleetStrategy,
         observation::Observation,
         run::{
-            intent::{DriverChange, StepDownVia},
+            intent::DriverChange,
             record::{PinnedTarget, RunRecord},
-            run_kind::RunKind,
         },
         trial::{Assignment, Reason},
         version::Version,
@@ -89,7 +85,6 @@ use crate::{
     ports::Clock,
     ui::{
         Screen,
-        audience::Audience,
         document::{Document, PreflightReport},
     },
 };
@@ -97,79 +92,6 @@ use crate::{
 /// How long to retry checks that could not be evaluated. It is long enough for a server to restart,
 /// and short enough for a user who is waiting for the report.
 const PATIENCE: Duration = Duration::from_secs(6);
-
-pub(super) async fn run(
-    cli: &Cli,
-    screen: Screen,
-    arguments: &PreflightArgs,
-    versions: &VersionData,
-) -> Result<ExitCode, Error> {
-    if arguments.list_checks {
-        return check_ids::list(screen);
-    }
-    let target = &cli.target;
-    let manifests = proposal::read(&arguments.filename)?;
-    let kubernetes = KubeSession::open(
-        target,
-        arguments.cluster.as_deref(),
-        Some(&arguments.lock),
-        FirstReads::once(target.request_timeout).with_sharing(Sharing::Examination),
-    )
-    .await?;
-    let cluster = kubernetes.cluster().await?;
-    if arguments.list_targets {
-        return targets::list(screen, cluster, versions);
-    }
-    let used = if manifests.is_some() {
-        Use::Proposal
-    } else {
-        Use::Upgrade
-    };
-    let used = used(&arguments.waivers);
-    let session = kubernetes
-        .open_session(cluster, &arguments.access, used, StepDownVia::Direct)
-        .await?;
-    session.announce_credentials(screen);
-    // A trial needs the login for the cluster's mounts.
-    if arguments.trial.is_forced {
-        session.kubernetes.kube.allow_account_creation();
-    }
-    let work = Box::pin(async {
-        let context = ReportContext {
-            manifests: manifests.as_ref(),
-
-            screen: Some(screen),
-            ..ReportContext::default()
-        };
-        let report = report(&session, arguments, context, versions, |it| {
-            goal(arguments, it.cluster)
-        });
-        let report = Box::pin(report).await?;
-        if let Some(note) = session.kubernetes.kube.created_account() {
-            let _ = screen.note(&note);
-            Box::pin(session.kubernetes.kube.remove_unmarked_account()).await;
-        }
-        let flags = Suggestions::of(&cli.typed).within(&session);
-        let document = flags.document(report);
-        // With `--quiet` or `--filename`, print the short form of the report, as on a terminal.
-        let mut quiet = screen.quiet();
-        quiet.out.terminal |= cli.output.quiet || manifests.is_some();
-        let mut shows = reports::beside(quiet, &arguments.reports, Audience::Anyone);
-        let mut written = shows.close(&document);
-        if matches!(&document, Document::PreflightReport(it) if it.findings.is_empty()) {
-            let command = Command::baoctl("preflight", &session.cluster.reference);
-            let step = NextStep::run(
-                "To see the versions to check with --to",
-                command.arg("--list-targets"),
-            );
-            written = written.and_then(|()| screen.suggest(&flags.steps(&[step])));
-        }
-        shown(written, document.exit_code())
-    });
-    session
-        .leaving_no_token(signals::unless_stopped(work))
-        .await
-}
 
 /// What the caller of the checks provides besides flags.
 #[derive(Clone, Copy, Default)]
@@ -181,6 +103,8 @@ pub(super) struct ReportContext<'a> {
     /// Whether the upgrade follows, and asks for confirmation. A template that is yet to be applied
     /// then gets the upgrade's trial as soon as the other checks pass.
     pub(super) is_guided: bool,
+    /// See `Intent::has_person`. The guide adds the flags that this stands for itself.
+    pub(super) has_person: bool,
     pub(super) takes_over: bool,
 }
 
@@ -249,6 +173,7 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
             TrialUse::IfNeeded
         },
         is_asked: context.is_guided,
+        has_person: context.has_person,
         ..session.intent()
     };
     let options = Options {
@@ -263,7 +188,10 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         kept_halt(&reading, &run, aim)
     };
     let findings = complete_findings(checked, &run.record, halt, arguments, context);
-    let findings = Box::pin(findings).await;
+    let mut findings = Box::pin(findings).await;
+    if context.has_person {
+        postpone_consent(&mut findings);
+    }
     check_ids::require_findings(&findings, &arguments.only)?;
     Ok(document(
         findings,
@@ -292,6 +220,19 @@ async fn run_to_check<T: Transport, C: Clock + Clone + 'static>(
             _ => Err(evidence),
         },
     )
+}
+
+/// A person is asked to accept an irreversible upgrade once the other checks pass, and needs no flag.
+fn postpone_consent(findings: &mut [Finding]) {
+    let lacks_consent = |it: &Finding| it.missing_flags.iter().any(MissingFlag::is_one_way);
+    if findings
+        .iter()
+        .any(|it| it.verdict.stops() && !lacks_consent(it))
+    {
+        for finding in findings.iter_mut().filter(|it| lacks_consent(it)) {
+            *finding = Finding::warn(finding.id, &finding.message).remark(Remark::OneWayToConfirm);
+        }
+    }
 }
 
 fn build_report(
@@ -386,7 +327,7 @@ async fn complete_findings<T: Transport, C: Clock + Clone + 'static>(
     let precedes_irreversible_step = checks.proposal.is_some()
         && !context.is_guided
         && irreversible::needs_consent(&checks.intent.versions, run, &survey.observed);
-    if let Some((screen, path)) = context.screen.zip(arguments.snapshot.as_deref())
+    if let Some((screen, path)) = context.screen.zip(checks.intent.snapshot.as_deref())
         && precedes_irreversible_step
         && may_create
         && is_selected(CheckId::BackupSnapshot)
@@ -490,18 +431,5 @@ pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
             Goal::Colours(ColourGoal::upgrade(version, image, ColourOptions::DEFAULT))
         }
         _ => Goal::To { version, image },
-    }
-}
-
-/// Returns the strategy of the unfinished run if there is one, and otherwise the strategy in the
-/// spec.
-pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
-    let run = cluster.run.known().and_then(Option::as_ref);
-    if run.map_or(cluster.spec.blue_green, |run| {
-        run.kind() == RunKind::BlueGreen
-    }) {
-        FleetStrategy::BlueGreen
-    } else {
-        FleetStrategy::Rolling
     }
 }

@@ -247,6 +247,7 @@ impl Proposal {
                 grace_seconds: next.grace_seconds,
                 spares_sealed: next.spares_sealed,
                 startup_seconds: next.startup_seconds,
+                probe_seconds: next.probe_seconds,
                 ..set.clone()
             };
         }

@@ -24,14 +24,18 @@ pub(super) fn can_be_cluster(word: &str) -> bool {
             .all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9' | b'-'))
 }
 
-pub(super) async fn list(cli: &Cli, screen: Screen, written: &str) -> Result<ExitCode, Error> {
+pub(super) async fn list(
+    cli: &Cli,
+    screen: Screen,
+    written: Option<&str>,
+) -> Result<ExitCode, Error> {
     let mut target = cli.target.clone();
-    let mut name = written.to_owned();
+    let mut name = written.map(str::to_owned);
     target
-        .settle_cluster(Some(&mut name), cli.typed.has("-n"))
+        .settle_cluster(name.as_mut(), cli.typed.has("-n"))
         .map_err(|why| Error::new(ExitCode::Usage, why))?;
     let reads = FirstReads::once(target.request_timeout);
-    let kubernetes = KubeSession::open(&target, Some(&name), None, reads).await?;
+    let kubernetes = KubeSession::open(&target, name.as_deref(), None, reads).await?;
     let history = within(
         &kubernetes.clock,
         kubernetes.request_timeout,

@@ -14,7 +14,7 @@ use crate::{
     cli::{Cli, reports::ReplayArgs},
     error::Error,
     model::exit_code::ExitCode,
-    ui::{Progress, Screen},
+    ui::{Progress, Screen, document::Document},
 };
 
 /// Prints every event of the run, and then its result.
@@ -37,12 +37,25 @@ pub(super) fn replay(screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode,
 pub(super) fn report(cli: &Cli, screen: Screen, arguments: &ReplayArgs) -> Result<ExitCode, Error> {
     let file = match (found(arguments), &arguments.run) {
         (Err(_), Some(name)) if history::can_be_cluster(name) => {
-            return wait_for(history::list(cli, screen, name));
+            return wait_for(history::list(cli, screen, Some(name)));
+        }
+        (file, None)
+            if cli.target.namespace.is_some()
+                && !file.as_ref().is_ok_and(|it| is_of_namespace(it, cli)) =>
+        {
+            return wait_for(history::list(cli, screen, None));
         }
         (file, _) => file?,
     };
     let (_, result) = read(&file)?;
     shown(screen.present(&result), ExitCode::Ok)
+}
+
+fn is_of_namespace(recording: &Path, cli: &Cli) -> bool {
+    let Ok((_, Document::UpgradeResult(result))) = read(recording) else {
+        return false;
+    };
+    result.cluster.map(|it| it.namespace) == cli.target.namespace
 }
 
 /// Finds the recording by path or run ID. The default is the newest one.

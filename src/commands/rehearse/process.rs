@@ -185,7 +185,7 @@ async fn open_session_with(
         Rc::new(clock.clone()),
     )?;
     kube.has_plain_exec.set(true);
-    let kubernetes = KubeSession {
+    let mut kubernetes = KubeSession {
         kube: Rc::new(kube),
         kind: None,
         api_group: request.target.api_group,
@@ -195,11 +195,12 @@ async fn open_session_with(
         in_cluster: false,
         own,
         operator,
-        maintenance: request.change.lock.maintenance_override,
+        needs_impersonation: false,
         request_timeout: limit,
         first_reads,
     };
     let found = kubernetes.cluster().await?;
+    Box::pin(kubernetes.prepare_for_lock(&found)).await;
     let source = if request.change.waivers.no_token {
         TokenSource::None
     } else if found.chart.is_some() {

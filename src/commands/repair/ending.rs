@@ -17,7 +17,7 @@ use crate::{
         check::missing_flag::MissingFlag,
         exit_code::ExitCode,
         kubernetes::chart_hold::ChartHold,
-        repair::{Goal, Method, Repair},
+        repair::{Goal, Repair},
         run::halt::HaltReason,
         server::node::NodeView,
     },
@@ -29,9 +29,10 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     /// If the restore has erased the user's token, suggests a command that undoes it without one.
     pub(super) async fn replace_erased_token(&self, result: &mut UpgradeResult) {
         let has_restored = self.request.snapshot.is_some()
-            && self.needs_token()
+            && self.request.goal.needs_token()
             && result.error.is_none()
-            && !self.arguments.dry_run;
+            && !self.arguments.dry_run
+            && !self.session.has_asked_for_token;
         if !has_restored
             || self
                 .engine
@@ -146,16 +147,15 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
 
     async fn find_missing_flags(&self, view: &View) -> Vec<MissingFlag> {
         let session = self.session;
-        let lock = &self.arguments.lock;
+
         let mut flags = Vec::new();
-        if view.leader().is_some() && self.needs_token() {
+        if view.leader().is_some() && self.request.goal.needs_token() {
             flags.extend(session.missing_flags.iter().cloned());
         }
         let is_root = session.nodes.has_refused_root_token();
         flags.extend(is_root.then_some(MissingFlag::AllowRootToken));
         if session.cluster.platform().has_admission_lock()
-            && lock.as_operator.is_none()
-            && !lock.maintenance_override
+            && !session.as_operator()
             && matches!(
                 self.engine.check_deletion(view).await,
                 Err(PortError::Denied { .. })
@@ -186,7 +186,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         error.run(description, self.repeated())
     }
 
-    fn explained(&self, failure: Failure) -> Error {
+    pub(super) fn explained(&self, failure: Failure) -> Error {
         let session = self.session;
         match failure {
             Failure::Both(both) => {
@@ -211,10 +211,16 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             Failure::Port(error @ PortError::Denied { .. })
                 if session.cluster.platform().has_admission_lock() =>
             {
-                Error::from(error).hint(
-                    "If this is the operator's admission lock, pass --as-operator or \
-                     --maintenance-override",
-                )
+                Error::from(error)
+                    .hint(
+                        "If this is the operator's admission lock, you need its maintenance \
+                         permission, or --as-operator",
+                    )
+                    .run(
+                        "To print a Role with that permission",
+                        Command::baoctl("rbac", &session.cluster.reference)
+                            .flag("--for", self.role.get()),
+                    )
             }
             Failure::Port(error @ PortError::Forbidden(_)) => {
                 let rbac = Command::baoctl("rbac", &session.cluster.reference)
@@ -242,17 +248,6 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
                     self.repeated().arg("--reinitialize"),
                 )
             },
-        )
-    }
-
-    const fn needs_token(&self) -> bool {
-        matches!(
-            self.request.goal,
-            Goal::Member { .. }
-                | Goal::Restore {
-                    method: Method::Running,
-                    ..
-                }
         )
     }
 

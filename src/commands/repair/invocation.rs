@@ -87,7 +87,9 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             plan,
             is_resumed,
             unchecked,
-        } = Box::pin(self.engine.prepare()).await?;
+        } = Box::pin(self.engine.prepare())
+            .await
+            .map_err(|it| self.explained(it.into()))?;
         let plan = match (plan, self.engine.unfinished().await) {
             (_, None) if !has_goal => Err(survivor_choice(&view, cluster).into()),
             (_, Some(stored)) if !has_goal => Err(Refusal::unfinished(&stored, cluster).into()),

@@ -20,10 +20,11 @@ use self::{
 };
 use super::{
     connect::{
-        Tls, Use,
+        Destinations, Tls, Use,
         first_reads::FirstReads,
         session::{KubeSession, Session, refuse_unknown_protocol},
     },
+    dialog::{self, Dialog, Flags, RealSession},
     files,
     output::suggestions::Suggestions,
     process::{clock::SystemClock, run_id, signals},
@@ -36,8 +37,9 @@ use crate::{
         Cli,
         recovery::{RepairArgs, RequestedRepair},
     },
+    decide::facts::cluster_ids::leader_for_token,
     engine::{
-        Stop,
+        self, Stop,
         repair::{Repairer, Settings},
     },
     error::Error,
@@ -46,9 +48,10 @@ use crate::{
         config::store::Store,
         exit_code::ExitCode,
         repair::{Event, Goal, Options, Report, Request, Snapshot},
+        rights::Purpose,
         run::intent::StepDownVia,
     },
-    ports::Clock,
+    ports::{Clock, Freshness},
     ui::{self, Screen, document::Document, repair_progress::Progress},
 };
 
@@ -112,7 +115,9 @@ pub(super) async fn run(
     let target = &cli.target;
     let input = Input::open(cli, requested, options, arguments)?;
     let reads = FirstReads::patient(target.request_timeout);
-    let kubernetes = KubeSession::open(target, name, Some(&arguments.lock), reads).await?;
+    let destinations = Destinations::default();
+    let kubernetes =
+        KubeSession::open_in(&destinations, target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
     refuse_unknown_protocol(&cluster)?;
     if arguments.yes {
@@ -127,9 +132,47 @@ pub(super) async fn run(
     {
         return Err(error.repeated());
     }
-    session.announce_credentials(screen);
-    let finished = perform(input, &session, screen, &|| signals::listen(None));
-    Box::pin(finished).await?.present()
+    let goal = input.goal.clone();
+    let work = async |session: &RealSession, listen: &dyn Fn() -> io::Result<Stop>| {
+        session.announce_credentials(screen);
+        if session.kubernetes.kube.uses_maintenance() && goal.is_some() {
+            // A failed write to stderr cannot be reported.
+            let _ = screen.note(&format!("access: {}", ui::plan_table::MAINTENANCE));
+        }
+        Box::pin(perform(input, session, screen, listen))
+            .await?
+            .present()
+    };
+    let Some(goal) = goal
+        .as_ref()
+        .filter(|_| !arguments.yes && dialog::has_person(screen))
+    else {
+        return work(&session, &|| signals::listen(None)).await;
+    };
+    let flags = Flags {
+        target,
+        access: &arguments.access,
+        lock: arguments.lock.clone(),
+        used,
+        step_down: StepDownVia::Direct,
+        purpose: Some(Purpose::Repair),
+    };
+    let dialog = Dialog::begin(screen, destinations, &session, flags)?;
+    let needs_token = goal.needs_token() && !arguments.allow_root_token;
+    let is_needed = async |session: &RealSession| {
+        session.kubernetes.needs_impersonation || needs_token && has_leader(session).await
+    };
+    let is_upload = needs_token && matches!(goal, Goal::Restore { .. });
+    let objection = (is_upload && session.access.jwt && has_leader(&session).await)
+        .then_some("the operator's login cannot restore a snapshot");
+    let work = async |session: &RealSession| work(session, &|| Ok(dialog.stop())).await;
+    Box::pin(dialog.run(session, objection, is_needed, work)).await
+}
+
+/// Without a leader, no server accepts a token.
+async fn has_leader(session: &RealSession) -> bool {
+    let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
+    leader_for_token(&observed).is_ok()
 }
 
 /// A command whose result is yet to be shown.

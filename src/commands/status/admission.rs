@@ -6,7 +6,10 @@ use crate::{
     bao::Transport,
     cli::{Cli, output::Format, typed},
     commands::{
-        connect::session::{KubeSession, Session},
+        connect::{
+            admission_lock::LockNeed,
+            session::{KubeSession, Session},
+        },
         output::{screen::machine, suggestions::Suggestions},
         request::Request,
     },
@@ -19,19 +22,18 @@ use crate::{
             work::Facts,
         },
     },
-    engine, k8s,
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, NewerLeader},
         cluster::Cluster,
         evidence::Evidence,
         fact::Fact,
+        kubernetes::endpoint::Route,
         observation::Observation,
         run::record::RunRecord,
-        survey::Permission,
         version_data::VersionData,
     },
-    ports::{Checkpoints as _, Clock, within},
+    ports::Clock,
     ui::document::UpgradeStatus,
 };
 
@@ -67,10 +69,10 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
         return;
     };
     let kubernetes = &session.kubernetes;
-    let lock_flag = lock_flag(kubernetes, cluster).await;
+    let lock = Box::pin(kubernetes.find_lock_need(cluster)).await;
     let mut operator = None;
-    if lock_flag.is_some() && writes.iter().any(|it| it.writes_managed_object()) {
-        operator = operator_account(kubernetes).await;
+    if !matches!(lock, LockNeed::Nothing) && writes.iter().any(|it| it.writes_managed_object()) {
+        operator = Box::pin(kubernetes.find_operator()).await;
     }
     let user = match cluster.pause_requested {
         Some(_) => kubernetes.user().await.unwrap_or_default(),
@@ -95,7 +97,7 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
             released_at: None,
         },
         newer_leader: assessment.newer_leader.clone(),
-        flags: access_flags(cluster, lock_flag)
+        flags: access_flags(cluster, &lock, session.caller.route)
             .chain(root)
             .chain(required_flags(
                 cluster,
@@ -111,50 +113,16 @@ pub(super) async fn apply<T: Transport, C: Clock + Clone + 'static>(
     status.advise(admission.steps(&status.next_steps));
 }
 
-async fn operator_account<C: Clock>(kubernetes: &KubeSession<C>) -> Option<k8s::OperatorAccount> {
-    let found = k8s::find_operator(&kubernetes.own);
-    within(&kubernetes.clock, kubernetes.request_timeout, found)
-        .await
-        .ok()
-}
-
-/// The flag with which this user passes the operator's admission lock, if the cluster has one.
-async fn lock_flag<C: Clock + Clone + 'static>(
-    kubernetes: &KubeSession<C>,
-    cluster: &Cluster,
-) -> Option<&'static str> {
-    let kube = kubernetes.with_deadlines();
-    // Only the Role for `--as-operator` may read the policy, which names the account.
-    let has_policy = || Box::pin(async { operator_account(kubernetes).await.is_some() });
-    if !engine::is_locked_by_admission(&kube, cluster, has_policy()).await {
-        return None;
-    }
-    let maintenance = [Permission {
-        group: cluster.operator.group.name().to_owned(),
-        resource: "openbaoclusters".to_owned(),
-        verb: "maintenance".to_owned(),
-        name: Some(cluster.reference.name.clone()),
-        namespace: None,
-        why: "--maintenance-override".to_owned(),
-    }];
-    let (reviews, has_policy) = futures::join!(kube.review(&maintenance), has_policy());
-    let may_maintain = reviews.iter().any(|it| it.1 == Fact::Known(true));
-    Some(if may_maintain && !has_policy {
-        "--maintenance-override"
-    } else {
-        "--as-operator"
-    })
-}
-
 /// The flags without which a run cannot reach or change this cluster.
 fn access_flags(
     cluster: &Cluster,
-    lock_flag: Option<&'static str>,
-) -> impl Iterator<Item = &'static str> {
+    lock: &LockNeed,
+    route: Route,
+) -> impl Iterator<Item = &'static str> + use<> {
     let uses_job = matches!(&cluster.run, Fact::Known(Some(run)) if run.uses_step_down_job);
     let flags = [
-        lock_flag,
-        cluster.spec.plain_http.then_some("--allow-plain-http"),
+        matches!(lock, LockNeed::Impersonation(_)).then_some("--as-operator"),
+        (cluster.spec.plain_http && route == Route::Direct).then_some("--allow-plain-http"),
         uses_job.then_some("--step-down-via job"),
     ];
     flags.into_iter().flatten()
@@ -167,8 +135,13 @@ pub(crate) async fn resume_command<C: Clock + Clone + 'static>(
     run: &RunRecord,
     user: &str,
 ) -> Command {
-    let lock_flag = lock_flag(kubernetes, cluster).await;
-    let flags = access_flags(cluster, lock_flag).chain(required_flags(cluster, None, user));
+    let lock = Box::pin(kubernetes.find_lock_need(cluster)).await;
+    let route = if kubernetes.in_cluster {
+        Route::Direct
+    } else {
+        Route::PortForward
+    };
+    let flags = access_flags(cluster, &lock, route).chain(required_flags(cluster, None, user));
     typed::with_flags(run.resume_command(&cluster.reference), flags)
 }
 

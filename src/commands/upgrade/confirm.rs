@@ -7,7 +7,7 @@ use crate::{
     engine::StopReason,
     error::Error,
     model::{
-        check::{finding::Finding, waiver::Waiver},
+        check::{finding::Finding, remark::Remark, waiver::Waiver},
         names::PodName,
         observation::Observation,
         run::record::RunRecord,
@@ -27,10 +27,11 @@ pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     run: &mut Run,
     observed: &Observation,
+    findings: &[Finding],
 ) -> Result<Consent, Error> {
     let irreversible = irreversible::is_ahead(&run.record, observed);
     let record = &*run.record;
-    let question = prompt_text(
+    let mut question = prompt_text(
         &session
             .kubernetes
             .server
@@ -44,6 +45,15 @@ pub(super) async fn ask_for_consent<T: Transport, C: Clock + 'static>(
             ""
         },
     );
+    if findings
+        .iter()
+        .any(|it| it.remark == Some(Remark::UnsealToConfirm))
+    {
+        question.insert_str(
+            0,
+            "You must unseal each new pod, so have the key holders ready.\n",
+        );
+    }
     let needs_consent = irreversible::needs_consent(&request.versions, record, observed);
     let word = version_to_type(record, needs_consent);
     let yes = request.change.run.yes;

@@ -1,6 +1,7 @@
 //! `baoctl upgrade` and `baoctl resume`. Fleets and rehearsals also call [`execute`].
 
 mod after_stop;
+mod at_terminal;
 mod chart_values;
 mod confirm;
 mod key_files;
@@ -25,6 +26,7 @@ use tokio::sync::Notify;
 
 use super::{
     connect::{Destinations, Tls, for_upgrade, session::Session},
+    dialog,
     output::{flush::read_out, reports, show::Show, suggestions::Suggestions},
     pause::end_lone_pause,
     preflight::first_observation::FirstObservation,
@@ -54,10 +56,12 @@ const FURTHER_RUNS: u32 = 3;
 /// Runs a request on a real cluster. No one reads the log of a standing command, so it also stores its result.
 pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
     let is_standing = request.policy().is_unattended();
+    request.has_person = !request.change.run.yes && dialog::has_person(request.screen);
     let mut kube = None;
     let ended = Box::pin(async {
         let sharing = for_upgrade::sharing(&request);
-        let kubernetes = for_upgrade::open(&Destinations::default(), &request, sharing).await?;
+        let destinations = Destinations::default();
+        let kubernetes = for_upgrade::open(&destinations, &request, sharing).await?;
         kube = Some(Rc::clone(&kubernetes.kube));
         // A person pastes the printed commands, and has neither the pod's files nor its account.
         if is_standing && kubernetes.in_cluster {
@@ -68,6 +72,9 @@ pub(super) async fn run(mut request: Request) -> Result<ExitCode, Error> {
             return Ok(Ended::with(code));
         }
         let session = for_upgrade::open_session(&request, kubernetes, None).await?;
+        if request.has_person {
+            return Box::pin(at_terminal::run(&request, destinations, session)).await;
+        }
         session.announce_credentials(request.screen);
         on_screen(&request, &session, Audience::Anyone).await
     });

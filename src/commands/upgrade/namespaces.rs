@@ -1,6 +1,7 @@
 //! Reports the namespaces with their own seal that a run leaves sealed.
 
 use super::Upgrade;
+use crate::decide::facts::unseal;
 use crate::{
     bao::Transport,
     commands::{connect::first_reads::PAUSE, output::show::Show},
@@ -22,7 +23,9 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         run: &Run,
         observed: &Observation,
     ) -> Vec<NamespaceSeal> {
-        let is_awaited = self.policy.has_key_holders && downtime::is_unavoidable(&run.record);
+        let is_confirmed = self.request.has_person && unseal::is_manual(&run.record);
+        let is_awaited =
+            (self.policy.has_key_holders || is_confirmed) && downtime::is_unavoidable(&run.record);
         if !is_awaited {
             return Vec::new();
         }

@@ -48,6 +48,9 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
         outline(record, survey, &evaluation.order_reason)
     };
     let mut plan = hand_over::plan(plan, request.driver_change);
+    plan.uses_maintenance = session.kubernetes.kube.uses_maintenance();
+    let voters = survey.observed.voters.known();
+    plan.probe_seconds = voters.map(|it| it.probe_seconds.saturating_add(it.min_ready_seconds));
     plan.config_changes
         .extend(distinct_changes(survey.replacements()));
     if request.driver_change == DriverChange::ToOperator {

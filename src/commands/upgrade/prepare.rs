@@ -311,7 +311,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             show,
         )?;
         Exit::unless_given(
-            ask_for_consent(request, self.session, run, observed).await?,
+            ask_for_consent(request, self.session, run, observed, findings).await?,
             show,
         )?;
         if doubts.iter().any(|it| it.waiver() == waiver()) {

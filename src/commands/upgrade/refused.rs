@@ -8,6 +8,7 @@ use crate::{
     cli::typed::Typed,
     commands::{
         connect::session::Session,
+        files,
         output::show::Show,
         preflight::refusal::{extend_ca_error, refusal_with},
         request::Request,
@@ -129,7 +130,20 @@ fn complete_command<T, C>(
         typed = typed.without(flag.name());
     }
     names.extend(lacks_yes.then_some("--yes"));
-    typed = missing.iter().fold(typed, Typed::with);
+    let has_no_file = request.change.run.snapshot.is_none() && !upgrade.session.is_simulated;
+    for flag in &missing {
+        // A directory has room for every run, but Git or Helm can publish the current one.
+        let directory = (flag.is_snapshot() && has_no_file)
+            .then(|| files::private(&plan.cluster, "./"))
+            .flatten();
+        typed = match directory {
+            Some(it) => typed.with(format!(
+                "--snapshot {}/",
+                it.components().as_path().display()
+            )),
+            None => typed.with(flag),
+        };
+    }
     // In a pipeline, the flag without a version would also accept every later upgrade.
     let has_limit = request.change.waivers.one_way_limit().is_some();
     if !has_terminal

@@ -151,6 +151,8 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         config_changes: Vec::new(),
         client_impact: None,
         step_down_fallback: None,
+        probe_seconds: None,
+        uses_maintenance: false,
     }
 }
 

@@ -84,6 +84,8 @@ pub(crate) fn outline(
         config_changes: Vec::new(),
         client_impact: None,
         step_down_fallback: None,
+        probe_seconds: None,
+        uses_maintenance: false,
         cluster,
     }
 }

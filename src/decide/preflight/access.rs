@@ -2,7 +2,6 @@
 //! the planned writes.
 
 use crate::model::{
-    advice::next_step::NextStep,
     check::{CheckId, finding::Finding, missing_flag::MissingFlag},
     fact::Fact,
     rights::HOLDS_ROLLOUT,
@@ -11,6 +10,9 @@ use crate::model::{
 };
 
 use super::{Preflight, evaluate_fact, green_services, print_role, services, workload};
+
+const IMPERSONATION: &str = "Pass --as-operator to send the writes that the operator's admission \
+                             policy denies as the operator's ServiceAccount";
 
 pub(super) fn permissions(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::KubePermissions;
@@ -39,15 +41,12 @@ pub(super) fn permissions(preflight: &Preflight<'_>) -> Finding {
         .iter()
         .any(|it| !workload::is_optional(preflight, it) && !services::is_optional(preflight, it))
     {
-        let may_impersonate = !preflight.run.kind().is_on_chart()
-            && missing
-                .iter()
-                .any(|it| it.resource == "statefulsets" && it.verb == "patch");
-        return Finding::fail(ID, format!("missing permissions: {}", list(&missing)))
-            .steps([print_role(preflight)])
-            .steps(may_impersonate.then(|| {
-                NextStep::note("If your Role impersonates the operator, pass --as-operator instead")
-            }));
+        let finding = Finding::fail(ID, format!("missing permissions: {}", list(&missing)));
+        return if preflight.intent.needs_impersonation {
+            finding.remedy(IMPERSONATION).needs(MissingFlag::AsOperator)
+        } else {
+            finding.steps([print_role(preflight)])
+        };
     }
     let unknown: Vec<&Permission> = answers
         .iter()
@@ -133,14 +132,16 @@ pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
         // The `validate-openbaocluster` policy guards the OpenBaoCluster, which baoctl always
         // writes with the user's own identity. `--as-operator` cannot help there, so suggest a Role
         // instead.
-        if policies.iter().any(|it| is_validation(it)) && !denies_downgrade(preflight) {
+        let is_locked = !policies.iter().all(|it| is_validation(it));
+        if is_locked && preflight.intent.needs_impersonation {
+            finding = finding.remedy(IMPERSONATION).needs(MissingFlag::AsOperator);
+        } else if is_locked && !preflight.intent.as_operator {
+            finding = finding.steps([print_role(preflight)]).remedy(
+                "That Role has the operator's maintenance permission. If the policy does not \
+                 accept it, impersonate the operator with --as-operator=NAMESPACE/NAME",
+            );
+        } else if policies.iter().any(|it| is_validation(it)) && !denies_downgrade(preflight) {
             finding = finding.steps([print_role(preflight)]);
-        }
-        if !policies.iter().all(|it| is_validation(it)) {
-            finding = finding.remedy(ways_through(preflight));
-            if !preflight.intent.as_operator && !preflight.intent.maintenance {
-                finding = finding.needs(MissingFlag::AsOperator);
-            }
         }
         return finding;
     }
@@ -171,28 +172,6 @@ pub(super) fn denies_downgrade(preflight: &Preflight<'_>) -> bool {
         && answers.any(
             |it| matches!(it, DryRun::Denied { policy: Some(policy), .. } if is_validation(policy)),
         )
-}
-
-/// Describes the flags that get a write past the operator's admission policy, with the minimum
-/// permissions for each (`docs/facts/operator.md` P14). Omits a flag that the user already passed.
-fn ways_through(preflight: &Preflight<'_>) -> String {
-    let mut ways = Vec::new();
-    if !preflight.intent.as_operator {
-        ways.push(
-            "Pass --as-operator to send only the locked writes as the operator's ServiceAccount. \
-             This requires the impersonate verb on that ServiceAccount"
-                .to_owned(),
-        );
-    }
-    if !preflight.intent.maintenance {
-        ways.push(
-            "Pass --maintenance-override to add openbao.org/maintenance=true to the locked \
-             writes. This requires the group system:masters or, if the policy supports it, the \
-             maintenance verb on this OpenBaoCluster"
-                .to_owned(),
-        );
-    }
-    ways.join("\n")
 }
 
 pub(super) fn reachable(preflight: &Preflight<'_>) -> Finding {

@@ -48,12 +48,15 @@ pub(crate) struct Intent {
     pub(crate) is_unattended: bool,
     /// Whether the user is prompted before any change.
     pub(crate) is_asked: bool,
+    /// Whether a person confirms the upgrade's plan, in this command or in a later one. That covers
+    /// manual unsealing and the place of a snapshot.
+    pub(crate) has_person: bool,
     /// The user's name, as the API server reports it.
     pub(crate) user: String,
     /// Whether baoctl impersonates the operator for the writes that its admission policy denies.
     pub(crate) as_operator: bool,
-    /// Whether baoctl adds the maintenance annotation to those writes instead.
-    pub(crate) maintenance: bool,
+    /// Whether only that would pass the policy, and the user may do it.
+    pub(crate) needs_impersonation: bool,
     pub(crate) caller: Caller,
     /// Whether baoctl has a credential, and withholds it only because the servers have no TLS.
     pub(crate) lacks_plain_http_consent: bool,
@@ -97,9 +100,10 @@ impl Intent {
             trial: TrialUse::IfNeeded,
             is_unattended: false,
             is_asked: false,
+            has_person: false,
             user: String::new(),
             as_operator: false,
-            maintenance: false,
+            needs_impersonation: false,
             caller: Caller::default(),
             lacks_plain_http_consent: false,
             is_simulated: false,

@@ -197,7 +197,13 @@ fn check_manual_unseal(preflight: &Preflight<'_>) -> Finding {
             "each new pod stays sealed until you unseal it, and the cluster is missing one voter \
              during that time",
         )
-        .remark(Remark::ManualUnseal)
+        .remark(
+            if preflight.intent.is_asked || preflight.intent.has_person {
+                Remark::UnsealToConfirm
+            } else {
+                Remark::ManualUnseal
+            },
+        )
         .remedy("Have the unseal key holders ready. baoctl prints the unseal command for each pod"),
         Some(Fact::Known(false)) => Finding::fail(
             ID,
@@ -238,10 +244,16 @@ pub(super) fn tls(preflight: &Preflight<'_>) -> Finding {
         return no_response(preflight, ID, &why);
     }
     if spec.is_some_and(|spec| spec.plain_http) {
+        if preflight.intent.caller.route == Route::PortForward {
+            return Finding::pass(
+                ID,
+                "the servers do not use TLS, but the port-forward is encrypted up to their nodes",
+            );
+        }
         return Finding::warn(
             ID,
             "the servers do not use TLS, so requests, including the token, can be read or \
-             modified between the kubelet and the pod",
+             modified on the pod network",
         )
         .remark(Remark::PlainHttp);
     }

@@ -16,10 +16,18 @@ use crate::{
         config::server_config::Plugin,
         fact::Fact,
         server::backends::{Backend, Backends},
+        trial::Proof,
     },
 };
 
 const ID: CheckId = CheckId::VersionRemovedPlugins;
+
+/// If that trial cannot load the mounts, it stops the command with a doubt.
+fn does_trial_load_mounts(preflight: &Preflight<'_>) -> bool {
+    super::trial::proof(preflight, &[]) == Proof::Mounts
+        && preflight.has_trial()
+        && !super::read_only::applies(preflight)
+}
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let from = &preflight.run.from;
@@ -40,6 +48,12 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         return Finding::pass(ID, "none");
     }
     let unread = |why: &str| format!("{subject}: {}; {why}", removed.join(", "));
+    let left_to_trial = || {
+        Finding::skipped(
+            ID,
+            unread("the trial loads the mounts, and fails if one needs them"),
+        )
+    };
     let backends = match &preflight.survey.backends {
         Some(Fact::Known(backends)) => backends,
         Some(Fact::Unknown(why))
@@ -47,6 +61,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         {
             return Finding::unknown(ID, unread(&format!("reading the mounts failed: {why}")));
         }
+        _ if does_trial_load_mounts(preflight) => return left_to_trial(),
         _ => {
             return Finding::warn(ID, unread("the mounts were not read"))
                 .remark(Remark::MountsUnread)
@@ -61,6 +76,9 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         return failure.clone();
     }
     if !backends.denied.is_empty() {
+        if affected.is_none() && does_trial_load_mounts(preflight) {
+            return left_to_trial();
+        }
         let grants = backends.denied.iter();
         let grants: Vec<String> = grants
             .map(|(path, capability)| {

@@ -345,7 +345,7 @@ fn answer(
         .flat_map(|it| &it.missing_flags)
         // The answer already says that the keys are needed, and no pipeline has those.
         .filter(|it| **it != MissingFlag::WaitForUnseal)
-        .chain(is_irreversible.then_some(&consent))
+        .chain((is_irreversible && !preflight.intent.has_person).then_some(&consent))
         .map(|it| match it {
             MissingFlag::Snapshot(_) => MissingFlag::Snapshot("DIRECTORY".to_owned()).to_string(),
             _ => it.to_string(),

@@ -119,6 +119,13 @@ pub(super) fn capabilities(preflight: &Preflight<'_>) -> Finding {
         // Only warn, because a later denial is safe: the snapshot is taken before any change, and a
         // denied step-down leaves the same leader in place.
         let paths = unverified.join(" and ");
+        // The operator writes this role's policy, which has what a run needs.
+        if login.is_repeated && !preflight.run.kind().is_on_chart() {
+            return Finding::skipped(
+                ID,
+                format!("the login's token may not list its capabilities for {paths}"),
+            );
+        }
         Finding::warn(
             ID,
             format!(
@@ -212,8 +219,9 @@ pub(super) fn lifetime(preflight: &Preflight<'_>) -> Finding {
                 .map(|it| u64::from(it.replicas))
                 .sum();
             let soak = run.blue_green.as_ref().map_or(0, |it| it.soak_s);
+            // Only a token that cannot outlast even a fast run is refused.
             let expected =
-                expected_seconds(run.kind().changes_membership(), pods).saturating_add(soak);
+                expected_seconds(run.kind().changes_membership(), pods, 0).saturating_add(soak);
             let requests = expected.saturating_mul(REQUESTS_PER_SECOND);
             if let Some(uses) = login.uses_left.filter(|it| *it < requests) {
                 let message = format!(
@@ -250,7 +258,7 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
         return Vec::new();
     }
     let run = preflight.run;
-    let guided = (!run.is_restart()).then(|| {
+    let guided = (!run.is_restart() && !preflight.intent.has_person).then(|| {
         NextStep::run(
             "On a terminal, this upgrades with a temporary token that it creates for you",
             Command::guided_upgrade(&preflight.intent.cluster),
@@ -268,11 +276,14 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
             Command::new("bao", "token create -policy=baoctl -ttl=4h -field=token"),
         ),
     ];
-    let login = (run.kind().is_on_chart() && !preflight.intent.is_asked).then(|| {
-        NextStep::note(
-            "A stored token expires. In a pipeline, log in instead: give baoctl's policy to a \
-             role of the Kubernetes auth method, and pass --auth-role ROLE --service-account NAME",
-        )
-    });
+    let login =
+        (run.kind().is_on_chart() && !preflight.intent.is_asked && !preflight.intent.has_person)
+            .then(|| {
+                NextStep::note(
+                    "A stored token expires. In a pipeline, log in instead: give baoctl's policy \
+                     to a role of the Kubernetes auth method, and pass --auth-role ROLE \
+                     --service-account NAME",
+                )
+            });
     login.into_iter().chain(guided).chain(own).collect()
 }

@@ -379,11 +379,11 @@ fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: 
         return Finding::warn(ID, format!("{what}; you accepted this"))
             .remark(Remark::AcceptedOneWay);
     }
-    if preflight.intent.is_asked {
-        return Finding::warn(
-            ID,
-            format!("{what}; baoctl asks you to confirm this separately"),
-        );
+    // Once a proposed template is applied, any restart makes the upgrade, so a later prompt is too late.
+    let intent = preflight.intent;
+    if intent.is_asked || intent.has_person && !intent.subject.is_proposed() {
+        return Finding::warn(ID, format!("{what}; the upgrade asks you to confirm this"))
+            .remark(Remark::OneWayToConfirm);
     }
     let flag = MissingFlag::AcceptOneWay(Some(OneWayLimit::of(to)));
     let accepted = limit.map(|it| format!("; you have accepted only upgrades up to {it}"));

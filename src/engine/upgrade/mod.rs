@@ -37,6 +37,6 @@ mod verification;
 
 pub(crate) use outcome::{End, Outcome};
 pub(crate) use reconcile::Engine;
-pub(crate) use survey::is_locked_by_admission;
+
 pub(crate) use survey::{catch_up, survey};
 pub(crate) use verification::Verifier;

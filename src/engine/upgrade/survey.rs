@@ -14,9 +14,8 @@ use crate::{
             planned_writes,
         },
     },
-    engine::{Kube, Ports, WithDeadlines, blue_green, emit::Events, observe::observe, stop::Stop},
+    engine::{Kube, Ports, blue_green, emit::Events, observe::observe, stop::Stop},
     model::{
-        cluster::Cluster,
         config::server_config::Server,
         evidence::Evidence,
         fact::Fact,
@@ -24,7 +23,7 @@ use crate::{
         names::PodName,
         observation::Observation,
         rights::{PATHS, PathNeed, Purpose},
-        run::{action::Hold, intent::StepDownVia, record::RunRecord, run_kind::RunKind},
+        run::{intent::StepDownVia, record::RunRecord},
         server::{
             backends::Backends, certificate::ServerCertificate, node::NodeView, raft::Autopilot,
         },
@@ -307,33 +306,6 @@ async fn forward(nodes: &impl BaoNodes, standby: &Pod, leader: &Pod) -> Result<(
             PortError::NoAnswer(_) => PortError::other(error.to_string()),
             error => error,
         })
-}
-
-/// Whether an admission policy denies a dry-run write to the voters' StatefulSet. The operator's
-/// policy does so to lock the resources that it manages.
-pub(crate) async fn is_locked_by_admission(
-    kube: &WithDeadlines<'_, impl Kube, impl Clock>,
-    cluster: &Cluster,
-    has_policy: impl Future<Output = bool>,
-) -> bool {
-    let kind = cluster.run.known().and_then(|it| Some(it.as_ref()?.kind()));
-    if !cluster.platform().has_admission_lock() || kind == Some(RunKind::CrOnly) {
-        return false;
-    }
-    let Ok(Some(voters)) = blue_green::voters(kube, cluster, Freshness::Watched).await else {
-        return false;
-    };
-    // The annotation of an unfinished run opens only this object.
-    if voters.maintenance_ours {
-        return true;
-    }
-    let tried = kube.hold(&voters, Hold::OnDelete, WriteMode::DryRun).await;
-    match tried {
-        Err(PortError::Denied { .. }) => true,
-        // The Role for `--as-operator` lacks this permission, but may read the policy.
-        Err(PortError::Forbidden(_)) => has_policy.await,
-        _ => false,
-    }
 }
 
 /// Observes the cluster again and makes the requests that need an OpenBao token. The survey

@@ -140,15 +140,19 @@ pub(crate) async fn evict(
     namespace: &str,
     pod: &str,
     uid: &str,
+    grace_seconds: Option<u32>,
     mode: WriteMode,
 ) -> Result<(), kube::Error> {
     let path = format!("/api/v1/namespaces/{namespace}/pods/{pod}/eviction");
-    let body = json!({
+    let mut body = json!({
         "apiVersion": "policy/v1",
         "kind": "Eviction",
         "metadata": { "name": pod, "namespace": namespace },
         "deleteOptions": { "preconditions": { "uid": uid } },
     });
+    if let Some(seconds) = grace_seconds {
+        body["deleteOptions"]["gracePeriodSeconds"] = json!(seconds);
+    }
     let request = Request::post(with_mode(&path, mode))
         .header(http::header::ACCEPT, "application/json")
         .header(http::header::CONTENT_TYPE, "application/json")

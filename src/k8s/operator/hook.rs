@@ -53,7 +53,7 @@ impl<C: Clock + 'static> Kube<C> {
             self.reference.namespace
         );
         let pod = self.read_job_pod(cluster).await?;
-        let mut job = job(cluster, &pod, hook, run, self.maintenance_override);
+        let mut job = job(cluster, &pod, hook, run, self.uses_maintenance());
         self.mark_owner(&mut job);
         wire::create::<Value>(&self.locked, &what, &path, &job, mode)
             .await

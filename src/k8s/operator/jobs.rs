@@ -194,7 +194,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     async fn remove_job(&self, what: &str, path: &str, job: &Job) -> Result<(), PortError> {
         let uid = job.uid().unwrap_or_default();
-        if self.maintenance_override {
+        if self.uses_maintenance() {
             // The operator's admission policy allows the deletion only if the stored Job has the
             // maintenance annotation, so add it first.
             let body = json!({
@@ -228,7 +228,7 @@ impl<C: Clock + 'static> Kube<C> {
         };
         self.ensure_upgrade_account().await?;
         let pod = self.read_job_pod(cluster).await?;
-        let mut job = job_spec::job(cluster, &pod, leader, &image, self.maintenance_override);
+        let mut job = job_spec::job(cluster, &pod, leader, &image, self.uses_maintenance());
         self.mark_owner(&mut job);
         let path = format!(
             "/apis/batch/v1/namespaces/{}/jobs",

@@ -65,7 +65,7 @@ impl<C: Clock + 'static> Kube<C> {
         }
     }
 
-    /// Patches an object. With `--maintenance-override`, if the object lacks the maintenance
+    /// Patches an object. With the maintenance permission, if the object lacks the maintenance
     /// annotation, adds it in the same patch and removes it afterwards.
     pub(crate) async fn write_locked<T: DeserializeOwned>(
         &self,
@@ -79,7 +79,7 @@ impl<C: Clock + 'static> Kube<C> {
         if let Some(version) = object.version {
             body["metadata"]["resourceVersion"] = json!(version);
         }
-        let opens = self.maintenance_override && !object.open;
+        let opens = self.uses_maintenance() && !object.open;
         if opens {
             body["metadata"]["annotations"][MAINTENANCE] = json!("true");
             body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
@@ -96,7 +96,7 @@ impl<C: Clock + 'static> Kube<C> {
         serde_json::from_value(stored).map_err(|error| PortError::other(format!("{what}: {error}")))
     }
 
-    /// Deletes the object with this UID. With `--maintenance-override`, first patches in the
+    /// Deletes the object with this UID. With the maintenance permission, first patches in the
     /// maintenance annotation if it is missing, because admission checks the stored object. A dry
     /// run does not store the annotation, so it then tests only the patch and skips the deletion.
     pub(crate) async fn delete_locked(
@@ -117,7 +117,7 @@ impl<C: Clock + 'static> Kube<C> {
     ) -> Result<(), PortError> {
         let what = &object.what;
         let path = &object.path;
-        if self.maintenance_override && !object.open {
+        if self.uses_maintenance() && !object.open {
             let body = json!({
                 "metadata": {
                     "resourceVersion": object.version,

@@ -1,6 +1,7 @@
 //! Objects that exist only under the operator: the OpenBaoCluster, its status and its Jobs.
 
 pub(super) mod account;
+pub(super) mod admission_lock;
 pub(super) mod blue_green;
 pub(super) mod blue_green_port;
 pub(super) mod by_name;

@@ -73,16 +73,16 @@ impl<C: Clock + 'static> Kube<C> {
             body["metadata"]["labels"]["app.kubernetes.io/managed-by"] = json!(wire::MANAGER);
             return wire::create(&self.own, what, &all, &body, WriteMode::Real).await;
         }
-        if self.maintenance_override {
+        if self.uses_maintenance() {
             body["metadata"]["annotations"] = json!({ MAINTENANCE: "true" });
         }
         // Mark the account as baoctl's, so that the run deletes it later. The account keeps the
         // maintenance annotation until it is deleted.
-        if self.maintenance_override && marks {
+        if self.uses_maintenance() && marks {
             body["metadata"]["annotations"][MAINTENANCE_OURS] = json!("true");
         }
         let made = wire::create(&self.locked, what, &all, &body, WriteMode::Real).await?;
-        if !self.maintenance_override || marks {
+        if !self.uses_maintenance() || marks {
             return Ok(made);
         }
         let open = json!({ "metadata": { "annotations": { MAINTENANCE: null } } });
@@ -130,11 +130,11 @@ impl<C: Clock + 'static> Kube<C> {
         })
     }
 
-    /// Deletes the account if baoctl created it with `--maintenance-override` and it lacks the
+    /// Deletes the account if baoctl created it with the maintenance permission and it lacks the
     /// operator's `owner-uid` annotation. Such an account would block a migration between API
     /// groups (P44). A failure is only logged.
     pub(crate) async fn remove_unmarked_account(&self) {
-        if !self.maintenance_override || !self.operator_profile().marks_owned_objects() {
+        if !self.uses_maintenance() || !self.operator_profile().marks_owned_objects() {
             return;
         }
         let name = names::upgrade_account(&self.reference);

@@ -1,6 +1,7 @@
 //! Implements the `RepairKube` trait, which provides the Kubernetes operations of a repair.
 
 mod claims;
+mod eviction;
 mod helper_pod;
 mod record;
 mod server_pod;
@@ -78,7 +79,7 @@ impl<C: Clock + 'static> Kube<C> {
         mut body: Value,
         mode: WriteMode,
     ) -> Result<(), PortError> {
-        if self.maintenance_override {
+        if self.uses_maintenance() {
             self.mark_owner(&mut body);
             for key in [MAINTENANCE, MAINTENANCE_OURS] {
                 body["metadata"]["annotations"][key] = json!("true");
@@ -87,7 +88,7 @@ impl<C: Clock + 'static> Kube<C> {
         let all = format!("/api/v1/namespaces/{}/{kind}s", self.reference.namespace);
         let what = format!("{kind} {name}");
         let created: DynamicObject = wire::create(&self.locked, &what, &all, &body, mode).await?;
-        if self.maintenance_override && mode == WriteMode::Real {
+        if self.uses_maintenance() && mode == WriteMode::Real {
             // An empty write removes the annotations again.
             let object = LockedObject {
                 version: None,
@@ -431,17 +432,18 @@ impl<C: Clock + 'static> RepairKube for Kube<C> {
             return Ok(());
         };
         self.send_by.check(self.clock.as_ref())?;
-        // Apply `--as-operator` or `--maintenance-override` to any pod. Only the operator's pods
-        // need them, but the maintenance annotation does not harm the Helm chart's pods.
-        match self
-            .delete_locked_within(
-                &self.locked("pod", &found),
-                &pod.uid,
-                (deletion == Deletion::Forced).then_some(0),
-                mode,
-            )
+        let grace = (deletion == Deletion::Forced).then_some(0);
+        let object = self.locked("pod", &found);
+        let deleted = match self
+            .delete_locked_within(&object, &pod.uid, grace, mode)
             .await
         {
+            Err(PortError::Denied { .. }) if self.uses_maintenance() => {
+                Box::pin(self.evict_server(pod, grace, mode)).await
+            }
+            result => result,
+        };
+        match deleted {
             Err(PortError::NotFound(_)) => Ok(()),
             result => result,
         }

@@ -170,7 +170,7 @@ impl<C: Clock + 'static> Workloads for Kube<C> {
             return Ok(());
         }
         self.send_by.check(self.clock.as_ref())?;
-        match wire::evict(&self.own, namespace, name, &pod.uid, mode).await {
+        match wire::evict(&self.own, namespace, name, &pod.uid, None, mode).await {
             Ok(()) => Ok(()),
             Err(kube::Error::Api(status)) if not_served(&status, name) => {
                 wire::delete(&self.locked, &what, &path, &pod.uid, mode).await

@@ -57,7 +57,7 @@ fn drop_operator_holds(body: &mut Value, workload: &Workload) {
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    /// Patches the spec. With `--maintenance-override`, the same write adds the maintenance
+    /// Patches the spec. With the maintenance permission, the same write adds the maintenance
     /// annotation.
     pub(crate) async fn write_set(
         &self,
@@ -67,7 +67,7 @@ impl<C: Clock + 'static> Kube<C> {
         mode: WriteMode,
     ) -> Result<StatefulSet, PortError> {
         let mut metadata = json!({ "resourceVersion": workload.resource_version.0 });
-        if self.maintenance_override && !workload.maintenance {
+        if self.uses_maintenance() && !workload.maintenance {
             metadata["annotations"] = json!({ MAINTENANCE: "true", MAINTENANCE_OURS: "true" });
         }
         let mut body = json!({ "metadata": metadata, "spec": spec });
@@ -138,7 +138,7 @@ impl<C: Clock + 'static> Kube<C> {
         let set = self.same_set(workload).await?;
         // From 0.7.1, the unpaused operator removes the maintenance annotation, but not baoctl's.
         let annotations = set.annotations();
-        let needs_unlock = self.maintenance_override && !annotations.contains_key(MAINTENANCE);
+        let needs_unlock = self.uses_maintenance() && !annotations.contains_key(MAINTENANCE);
         if annotations.contains_key(MAINTENANCE_OURS) && !needs_unlock {
             // One write is enough. The operator's admission policy looks for the maintenance
             // annotation on the stored object, so it allows the write that removes the annotation.
@@ -158,7 +158,7 @@ impl<C: Clock + 'static> Kube<C> {
         let stored = self
             .write_set(workload, Patch::Merge, held(normal), mode)
             .await?;
-        let annotated = self.maintenance_override && !workload.maintenance;
+        let annotated = self.uses_maintenance() && !workload.maintenance;
         if annotated && mode == WriteMode::Real {
             let body = json!({
                 "metadata": {

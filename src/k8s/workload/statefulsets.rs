@@ -168,6 +168,7 @@ pub(crate) fn parse<'a>(
             .iter()
             .any(|key| set.annotations().contains_key(*key)),
         startup_seconds: server(set).and_then(startup_seconds).unwrap_or_default(),
+        probe_seconds: server(set).map_or(0, probe_seconds),
         maintenance_ours: set.annotations().contains_key(MAINTENANCE_OURS),
         maintenance: set
             .annotations()
@@ -230,6 +231,21 @@ fn startup_seconds(server: &Container) -> Option<u32> {
     let probing = failures.saturating_mul(probe.period_seconds.unwrap_or(10));
     let delay = probe.initial_delay_seconds.unwrap_or_default();
     probing.saturating_add(delay).try_into().ok()
+}
+
+/// The kubelet runs each probe periodically, and ignores it until its initial delay has passed.
+fn probe_seconds(server: &Container) -> u32 {
+    let probes = server.startup_probe.iter().chain(&server.readiness_probe);
+    let delays = probes.map(|it| {
+        let half_period = it.period_seconds.unwrap_or(10) / 2;
+        it.initial_delay_seconds
+            .unwrap_or_default()
+            .saturating_add(half_period)
+    });
+    delays
+        .max()
+        .and_then(|it| it.try_into().ok())
+        .unwrap_or_default()
 }
 
 /// The field manager, other than baoctl, that last changed the pod template, with the fields that

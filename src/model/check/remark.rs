@@ -26,6 +26,10 @@ pub enum Remark {
     AcceptedDowntime,
     /// The user unseals each new pod.
     ManualUnseal,
+    /// The upgrade's confirmation covers manual unsealing.
+    UnsealToConfirm,
+    /// The upgrade's confirmation covers an irreversible upgrade.
+    OneWayToConfirm,
     /// The servers do not use TLS.
     PlainHttp,
     /// The run allows for the finding, or the user already knows it.
@@ -47,6 +51,8 @@ pub enum Remark {
 pub(crate) enum Brief {
     /// It names only the risk that the user has accepted with a flag.
     Accepted(&'static str),
+    /// It names only the risk that the user accepts at the prompt.
+    ToConfirm(&'static str),
     Counted,
     Omitted,
 }
@@ -59,6 +65,12 @@ pub(crate) fn of(finding: &Finding, all: &[Finding]) -> Option<Brief> {
     let risk = match (finding.verdict, finding.remark) {
         (Verdict::Skipped, Some(Remark::OtherPlatform)) => return Some(Brief::Omitted),
         (Verdict::Warn, _) if is_minor(finding, all) => return Some(Brief::Counted),
+        (Verdict::Warn, Some(Remark::OneWayToConfirm)) => {
+            return Some(Brief::ToConfirm("irreversible upgrade"));
+        }
+        (Verdict::Warn, Some(Remark::UnsealToConfirm)) => {
+            return Some(Brief::ToConfirm("manual unsealing"));
+        }
         (Verdict::Warn, Some(Remark::AcceptedOneWay)) => "irreversible upgrade",
         (Verdict::Warn, Some(Remark::AcceptedDowntime)) => "downtime",
         (Verdict::Warn, Some(Remark::ManualUnseal)) => "manual unsealing",

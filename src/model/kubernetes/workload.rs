@@ -55,7 +55,7 @@ pub struct Workload {
     /// Whether the template's liveness probe tolerates a sealed server. If it does not, the kubelet
     /// restarts the server, and the unseal keys entered so far are lost.
     pub spares_sealed: Fact<bool>,
-    /// Whether the annotation `openbao.org/maintenance` is `"true"`. With `--maintenance-override`,
+    /// Whether the annotation `openbao.org/maintenance` is `"true"`. With the maintenance permission,
     /// this annotation lets baoctl's writes pass the operator's admission policy.
     pub maintenance: bool,
     /// Whether baoctl added that annotation, and must therefore remove it.
@@ -69,6 +69,8 @@ pub struct Workload {
     pub operator_hold: bool,
     /// How long the startup probe of the template allows a server to start; 0 without one.
     pub startup_seconds: u32,
+    /// How many seconds the probes usually keep a server that has started from being Ready.
+    pub probe_seconds: u32,
     /// The pods that it owns or is about to adopt, sorted by ordinal.
     pub pods: Vec<Pod>,
     /// Recent warning events about the StatefulSet itself, newest first. They are only read while a

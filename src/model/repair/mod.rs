@@ -72,6 +72,18 @@ pub(crate) enum SealKey {
 }
 
 impl Goal {
+    /// Whether the repair sends a token to the leader, if there is one.
+    pub(crate) const fn needs_token(&self) -> bool {
+        matches!(
+            self,
+            Self::Member { .. }
+                | Self::Restore {
+                    method: Method::Running,
+                    ..
+                }
+        )
+    }
+
     pub(crate) const fn noun(&self) -> &'static str {
         match self {
             Self::Member { .. } => "member repair",

@@ -118,9 +118,9 @@ impl Grants {
         }
     }
 
-    /// Adds what `--maintenance-override` requires.
-    pub(crate) fn allow_maintenance(&mut self, cluster: &ClusterRef, groups: &[ApiGroup]) {
-        let why = "to pass the operator's admission lock with --maintenance-override";
+    /// Adds the operator's maintenance permission, which is limited to this cluster.
+    pub fn allow_maintenance(&mut self, cluster: &ClusterRef, groups: &[ApiGroup]) {
+        let why = "to pass the operator's admission lock";
         let rules = &mut self.roles[0].rules;
         rules.extend(
             groups
@@ -170,7 +170,7 @@ impl Grants {
     }
 
     /// Adds what `--step-down-via job` requires.
-    pub(crate) fn allow_step_down_job(&mut self, as_operator: bool, maintenance: bool) {
+    pub(crate) fn allow_step_down_job(&mut self, as_operator: bool) {
         let rule = |group, resource, verbs, why| Rule {
             group,
             resource,
@@ -178,10 +178,10 @@ impl Grants {
             verbs,
             why: vec![why],
         };
-        let verbs = match (as_operator, maintenance) {
-            (true, _) => vec!["get"],
-            (false, true) => vec!["get", "create", "patch", "delete"],
-            (false, false) => vec!["get", "create", "delete"],
+        let verbs = if as_operator {
+            vec!["get"]
+        } else {
+            vec!["get", "create", "patch", "delete"]
         };
         self.roles[0]
             .rules

@@ -156,7 +156,17 @@ impl Purpose {
                 "pods",
                 None,
                 &["patch"],
-                "to annotate a pod for --maintenance-override",
+                "to pass the operator's admission lock for a pod",
+            );
+            let why = "to restart a server if the admission lock denies its deletion";
+            allow("", "pods/eviction", None, &["create"], why);
+            let budget = Some(cluster.operator_budget());
+            allow(
+                "policy",
+                "poddisruptionbudgets",
+                budget,
+                &["get", "patch"],
+                why,
             );
         }
     }
@@ -223,8 +233,7 @@ fn allow_new_volumes(
     });
 }
 
-/// How an account passes the admission policy that protects the operator's objects: with no flag,
-/// with `--as-operator` or with `--maintenance-override`.
+/// How an account passes the admission policy that protects the operator's objects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LockAccess {
     None,

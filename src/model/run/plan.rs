@@ -53,12 +53,23 @@ pub struct Plan {
     /// What baoctl does if its step-down hangs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub step_down_fallback: Option<String>,
+    /// How many seconds the probes keep a new pod from becoming Ready.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub probe_seconds: Option<u32>,
+    /// Whether baoctl passes the operator's admission lock with the user's maintenance permission.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub uses_maintenance: bool,
 }
 
-/// Returns the expected duration of an upgrade in seconds. See [`Plan::expected_minutes`] for the
-/// measurements.
-pub(crate) const fn expected_seconds(is_blue_green: bool, pods: u64) -> u64 {
-    if is_blue_green { 100 } else { 10 + 15 * pods }
+/// Returns the expected duration of an upgrade in seconds. A pod takes about 7 s to stop and start, and
+/// then waits for its probes. Even without those, its server needs some seconds to catch up.
+pub(crate) fn expected_seconds(is_blue_green: bool, pods: u64, probe_seconds: u32) -> u64 {
+    let seconds = 10 + pods * (7 + u64::from(probe_seconds)).max(15);
+    if is_blue_green {
+        seconds.max(100)
+    } else {
+        seconds
+    }
 }
 
 impl Plan {
@@ -86,16 +97,21 @@ impl Plan {
             config_changes: Vec::new(),
             client_impact: None,
             step_down_fallback: None,
+            probe_seconds: None,
+            uses_maintenance: false,
         }
     }
 
-    /// Returns the expected duration in minutes, if pods start within seconds and nothing blocks
-    /// the run. With three pods, a rolling upgrade was measured at 45 to 60 s, and blue/green at 67
-    /// to 103 s (`docs/facts/operator.md` P38).
+    /// Returns the expected duration in minutes, if no image must be pulled and nothing blocks the run.
     #[must_use]
     pub fn expected_minutes(&self) -> u64 {
         let pods = self.steps.iter().filter(|step| step.pod.is_some()).count() as u64;
-        expected_seconds(self.colours.is_some(), pods).div_ceil(60)
+        expected_seconds(
+            self.colours.is_some(),
+            pods,
+            self.probe_seconds.unwrap_or_default(),
+        )
+        .div_ceil(60)
     }
 }
 

@@ -123,6 +123,8 @@ mod tests {
             config_changes: Vec::new(),
             client_impact: None,
             step_down_fallback: None,
+            probe_seconds: None,
+            uses_maintenance: false,
             waivers: vec![
                 Waiver::IgnoreCheck("raft.in-sync".into()),
                 Waiver::AcceptOneWay,

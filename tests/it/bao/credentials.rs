@@ -83,7 +83,7 @@ fn a_chart_cluster_uses_the_same_token_and_ca_as_the_bao_cli() {
 fn an_operator_cluster_prefers_jwt_login_and_the_ca_secret() {
     let shell = Shell::new("credentials-operator", "name: x\nto: 2.7.2\n");
     let text = shell.stderr(
-        "",
+        "-v",
         &[
             ("VAULT_TOKEN", CANARY),
             ("BAO_CLIENT_CERT", "gone"),
@@ -134,12 +134,8 @@ fn a_refused_upgrade_suggests_a_command_with_every_missing_flag() {
         .lines()
         .find(|it| it.contains("The complete command"))
         .expect(hint);
-    for flag in [
-        "--allow-plain-http",
-        "--token-file FILE",
-        "--accept-one-way",
-        "--snapshot bao-openbao.snap",
-    ] {
+    for flag in ["--token-file FILE", "--accept-one-way", "--snapshot "] {
         assert!(complete.contains(flag), "{complete}");
     }
+    assert!(!complete.contains("--allow-plain-http"), "{complete}");
 }

@@ -27,15 +27,15 @@ fn usage_error(line: &str, expected: &str) {
 #[test]
 fn each_command_prints_help_without_escape_codes() {
     for (line, expected) in [
-        ("--help", "baoctl upgrade rolling prod -n vault --to 2.7.2"),
+        ("--help", "baoctl upgrade rolling -n vault --to 2.7.2"),
         ("--help", "baoctl repair quorum"),
-        ("upgrade rolling -h", "--allow-plain-http"),
-        ("upgrade rolling -h", "--wait-for-unseal"),
+        ("upgrade rolling -h", "--allow-downtime"),
+        ("upgrade rolling -h", "--unattended"),
         ("status -h", "    --check"),
         ("preflight --help", "--only <ID>"),
         ("upgrade --help", "rolling"),
         ("upgrade rolling --help", "--accept-one-way"),
-        ("status --help", "baoctl status prod -n vault"),
+        ("status --help", "baoctl status -n vault"),
         ("pause --help", "--reason <TEXT>"),
         ("resume --help", "--take-over"),
         ("rehearse rolling --help", "--seeds <A..B>"),

@@ -106,7 +106,7 @@ fn rbac_example() -> Vec<u8> {
     const OPERATOR: &str = "\
 ---
 # Required only for --as-operator, which impersonates the operator's ServiceAccount for the
-# writes that the admission lock denies to other users.
+# writes that the admission lock denies, instead of using the maintenance permission.
 ";
     let cluster = ClusterRef {
         namespace: "vault".to_owned(),
@@ -114,13 +114,15 @@ fn rbac_example() -> Vec<u8> {
     };
     let subjects = [Subject::Group("openbao-upgraders".to_owned())];
     let least = |purpose| {
-        Grants::least(
+        let mut grants = Grants::least(
             purpose,
             ClusterKind::OpenBaoCluster,
             &cluster,
             None,
             &subjects,
-        )
+        );
+        grants.allow_maintenance(&cluster, &[baoctl::model::platform::ApiGroup::default()]);
+        grants
     };
     let operator = Grants {
         roles: Role::impersonating(

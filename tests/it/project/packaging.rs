@@ -120,11 +120,6 @@ fn each_pipeline_passes_the_flags_required_for_its_cluster_type() {
     for (name, required) in [
         ("helm-gitlab-ci", "--ca-cert"),
         ("helm-gitlab-ci", "helm repo add"),
-        ("argo-cd-operator", "--as-operator="),
-        ("argo-workflow", "--as-operator="),
-        ("flux-operator", "--as-operator="),
-        ("github-actions", "--as-operator="),
-        ("gitlab-ci", "--as-operator="),
     ] {
         let text = read(&format!("examples/pipelines/{name}.yaml"));
         let mut lines = text.lines().filter(|line| !line.trim().starts_with('#'));

@@ -303,6 +303,7 @@ impl Fixed {
             operator_hold: false,
             config_hash: None,
             startup_seconds: 0,
+            probe_seconds: 0,
             pods: pods.collect(),
             warnings: Vec::new(),
             image: Some(image),

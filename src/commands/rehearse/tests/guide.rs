@@ -15,12 +15,14 @@ use super::{
 use crate::{
     cli::output::Format,
     commands::{
+        dialog::{
+            terminal::{Answer, Objection, Terminal},
+            user::User,
+        },
         guide::{
             Selection,
             environment::{Environment, SessionOf, TokenOf},
             run_in,
-            terminal::{Answer, Objection, Terminal},
-            user::User,
         },
         output::screen::machine,
         pause,
@@ -119,7 +121,7 @@ impl Terminal for Script {
             .expect(answer))))
     }
 
-    fn text(&self, question: &'static str, _: String, _: Objection) -> Answer<String> {
+    fn text(&self, question: &'static str, _: Objection) -> Answer<String> {
         Box::pin(ready(Ok(self.answer(question).to_owned())))
     }
 
@@ -219,7 +221,7 @@ fn a_declined_question_ends_with_the_state_and_the_command_that_continues() {
         );
         assert_eq!(ended, DONE, "{printed}");
         assert!(
-            printed.contains("--to 2.6.2 --allow-downtime --yes"),
+            printed.contains("--to 2.6.2 --allow-downtime --unattended"),
             "{printed}"
         );
     });

@@ -126,7 +126,8 @@ impl Least {
         let now = world.now();
         world.kubernetes.insert(account, "operator", now);
         drop(world);
-        let line = ["baoctl", "upgrade", "rolling", "--to", "2.7.2"].map(Into::into);
+        // With this flag, the session does not test the admission lock, just as that of `status` does not.
+        let line = ["baoctl", "resume", "--maintenance-override"].map(Into::into);
         let cli = Cli::of(&line).expect("a command line");
         let request = request(&cli, machine(Format::Json)).expect("an upgrade");
         let look = async {

@@ -280,6 +280,7 @@ pub(super) fn set(revision: &Revision, version: &str) -> Workload {
         operator_hold: false,
         config_hash: None,
         startup_seconds: 0,
+        probe_seconds: 0,
         pods,
         warnings: Vec::new(),
     }

@@ -150,27 +150,23 @@ fn a_forbidden_dry_run_fails_and_an_untried_one_is_unknown() {
 }
 
 #[test]
-fn an_admission_denial_names_the_policy_and_the_override_flags_not_yet_used() {
-    let locked = |as_operator, maintenance| {
+fn an_admission_denial_offers_impersonation_only_to_a_user_who_may_use_it() {
+    let locked = |as_operator, needs_impersonation| {
         Healthy::new().finding("kube.admission", |f| {
             f.survey.dry_runs[0].1 = denied(Some("openbao-lock"));
             f.intent.as_operator = as_operator;
-            f.intent.maintenance = maintenance;
+            f.intent.needs_impersonation = needs_impersonation;
         })
     };
     let finding = locked(false, false);
-    assert!(
-        finding.message.contains("by openbao-lock"),
-        "{}",
-        finding.message
+    assert!(finding.message.contains("by openbao-lock"), "{finding:?}");
+    assert_eq!(finding.missing_flags, []);
+    assert!(finding.remedy.expect("a Role").contains("baoctl rbac"));
+    assert_eq!(
+        locked(false, true).missing_flags,
+        [crate::model::check::missing_flag::MissingFlag::AsOperator]
     );
-    let remedy = finding.remedy.expect("two ways");
-    assert!(remedy.contains("--as-operator"), "{remedy}");
-    assert!(remedy.contains("--maintenance-override"), "{remedy}");
-    let remedy = locked(true, false).remedy.expect("one way");
-    assert!(!remedy.contains("--as-operator"), "{remedy}");
-    let remedy = locked(false, true).remedy.expect("one way");
-    assert!(!remedy.contains("--maintenance-override"), "{remedy}");
+    assert_eq!(locked(true, false).missing_flags, []);
     let unnamed =
         Healthy::new().finding("kube.admission", |f| f.survey.dry_runs[0].1 = denied(None));
     assert_eq!(unnamed.remedy, None, "no lock of the operator's");

@@ -78,6 +78,7 @@ fn every_problem_reaches_every_command_except_as_listed() {
             ("restarting", "new values"),
             ("cannot-lead", "upgrade"),
             ("cannot-lead", "new values"),
+            ("cannot-lead", "wait"),
             ("withheld", "wait"),
             ("operator-failing", "upgrade"),
             ("operator-failing", "new values"),

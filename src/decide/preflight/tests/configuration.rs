@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{
     decide::example::Example,
     model::{
-        check::finding::Verdict::{Fail, Pass, Unknown, Warn},
+        check::finding::Verdict::{Fail, Pass, Skipped, Unknown, Warn},
         config::{
             plugin_settings::{Binary, Checksum, Stanza},
             server_config::{Gap, Plugin, SealStatus, Server, ServerConfig},
@@ -418,11 +418,21 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
             ),
         ],
     );
-    let finding = Healthy::new().finding("version.removed-plugins", |f| {
-        f.with_mount("auth", "oidc", |it| {
-            it.denied.push(("+/sys/auth".to_owned(), "read".to_owned()));
-        });
-    });
+    let unread = |has_trial: bool| {
+        Healthy::new().finding("version.removed-plugins", |f| {
+            f.with_mount("auth", "oidc", |it| {
+                it.denied.push(("+/sys/auth".to_owned(), "read".to_owned()));
+            });
+            f.intent
+                .waivers
+                .extend((!has_trial).then(crate::decide::trial::waiver));
+            f.run
+                .waivers
+                .extend((!has_trial).then(crate::decide::trial::waiver));
+        })
+    };
+    assert_eq!(unread(true).verdict, Skipped);
+    let finding = unread(false);
     assert_eq!(finding.verdict, Warn);
     assert!(
         finding

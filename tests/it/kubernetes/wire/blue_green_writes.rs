@@ -79,6 +79,7 @@ fn workload() -> Workload {
         operator_hold: false,
         config_hash: None,
         startup_seconds: 0,
+        probe_seconds: 0,
         pods: Vec::new(),
         warnings: Vec::new(),
     }

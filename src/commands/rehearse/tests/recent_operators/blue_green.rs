@@ -60,17 +60,13 @@ impl Cluster {
         !pods.is_empty() && pods.iter().all(|it| it.starts_with(set))
     }
 
-    /// Limits the user to the printed Role for `--maintenance-override`, with only the rules that
-    /// `keeps` selects.
+    /// Limits the user to the printed Role, with only the rules that `keeps` selects.
     fn bind_printed_role(&mut self, keeps: fn(&Rule) -> bool) {
         self.bind_role_for(Purpose::BlueGreen, keeps);
     }
 
     fn bind_role_for(&mut self, purpose: Purpose, keeps: fn(&Rule) -> bool) {
-        let account = Account {
-            maintenance: true,
-            ..Account::default()
-        };
+        let account = Account::default();
         for mut role in for_cluster(&self.discovered(), purpose, &account, &[]).roles {
             role.rules.retain(keeps);
             self.world.lock().kubernetes.bind_role(USER, role);
@@ -89,7 +85,7 @@ fn a_service_that_selects_the_leader_reaches_green_with_the_printed_role() {
     on_a_thread(|| {
         let mut cluster = with_metrics();
         cluster.bind_printed_role(|_| true);
-        cluster.ends(&format!("{UPGRADE} --maintenance-override"), DONE);
+        cluster.ends(UPGRADE, DONE);
         assert!(cluster.routes_to("prod-metrics", &cluster.world_voters()));
         let role = cluster.stored(Kind::Role, "prod-serviceaccount-role");
         assert!(role["metadata"]["annotations"]["openbao.org/maintenance"].is_null());
@@ -114,7 +110,7 @@ fn an_upgrade_is_refused_if_a_service_needs_labels_that_green_cannot_set() {
         for keeps in INCOMPLETE_ROLES {
             let mut cluster = with_metrics();
             cluster.bind_printed_role(keeps);
-            cluster.ends(&format!("{UPGRADE} --maintenance-override"), REFUSED);
+            cluster.ends(UPGRADE, REFUSED);
             let finding = cluster.finding(SELECTORS);
             assert_eq!(finding.verdict, Verdict::Fail);
             assert!(finding.message.contains("prod-metrics"), "{finding:?}");
@@ -130,7 +126,7 @@ fn an_earlier_role_still_upgrades_a_cluster_whose_services_need_no_labels() {
         for keeps in INCOMPLETE_ROLES {
             let mut cluster = blue_green("");
             cluster.bind_printed_role(keeps);
-            cluster.ends(&format!("{UPGRADE} --maintenance-override"), DONE);
+            cluster.ends(UPGRADE, DONE);
             assert_eq!(cluster.finding(SELECTORS).verdict, Verdict::Warn);
             cluster.assert_at_rest("2.6.2");
         }
@@ -259,7 +255,7 @@ fn status_prints_the_flag_that_the_users_role_allows() {
     on_a_thread(|| {
         let mut cluster = blue_green("");
         cluster.bind_printed_role(|_| true);
-        let line = format!("{UPGRADE} --maintenance-override --until cutover");
+        let line = format!("{UPGRADE} --until cutover");
         cluster.ends(&line, STOPPED);
         let steps = cluster.status().next_steps;
         let command = steps.into_iter().find_map(|it| it.command);

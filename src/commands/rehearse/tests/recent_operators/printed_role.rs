@@ -35,6 +35,28 @@ fn upgrades_with_printed_role(shape: &str, spec: &Value, generation: Option<Oper
 }
 
 #[test]
+fn the_maintenance_permission_is_used_only_under_the_admission_lock() {
+    on_a_thread(|| {
+        for (lock, is_used) in [("", false), ("lock: since0.6", true)] {
+            let mut cluster = cluster(&format!("operator: '0.7', {lock}"));
+            for role in for_cluster(
+                &cluster.discovered(),
+                Purpose::Rolling,
+                &Account::default(),
+                &[],
+            )
+            .roles
+            {
+                cluster.world.lock().kubernetes.bind_role(USER, role);
+            }
+            assert_eq!(cluster.plan(UPGRADE).uses_maintenance, is_used);
+            cluster.ends(UPGRADE, DONE);
+            cluster.assert_at_rest("2.6.2");
+        }
+    });
+}
+
+#[test]
 fn the_role_covers_objects_that_the_spec_references_on_operators_0_4_and_0_5() {
     on_a_thread(|| {
         let spec = json!({

@@ -6,6 +6,10 @@ use serde_json::{Value, json};
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, cluster, image};
 use crate::{
+    commands::rbac::{Account, for_cluster},
+    model::rights::Purpose,
+};
+use crate::{
     commands::rehearse::{
         process::USER,
         tests::{
@@ -196,6 +200,22 @@ fn preflight_lists_the_steps_if_git_still_holds_the_old_version() {
     });
 }
 
+/// A cluster under the admission lock, whose user has only the Role that the examples grant.
+fn with_printed_role(fault: Option<&str>) -> Cluster {
+    let mut cluster = cluster("operator: since0.4, lock: since0.4", fault);
+    for role in for_cluster(
+        &cluster.discovered(),
+        Purpose::Rolling,
+        &Account::default(),
+        &[],
+    )
+    .roles
+    {
+        cluster.world.lock().kubernetes.bind_role(USER, role);
+    }
+    cluster
+}
+
 /// The ServiceAccount and arguments of each Job in an example, in the order in which they run.
 fn jobs(example: &str) -> Vec<(Value, String)> {
     let manifests = serde_yaml::from_multiple::<Value>(example).expect("YAML");
@@ -225,11 +245,11 @@ fn the_gitops_examples_upgrade_a_changed_spec_and_unpause_an_unchanged_one() {
             assert_eq!(pauses_as, upgrades_as);
             assert!(before.starts_with("baoctl pause prod --namespace=vault"));
             let upgrade = upgrade_command(example);
-            let mut unchanged = cluster("lock: january", None);
+            let mut unchanged = with_printed_role(None);
             pause(&unchanged, USER);
             assert_eq!(unchanged.paste(&upgrade), DONE, "{}", unchanged.report());
             assert!(!is_paused(&unchanged));
-            let mut cluster = cluster("lock: january", None);
+            let mut cluster = with_printed_role(None);
             pause(&cluster, USER);
             cluster.declare(NEW);
             cluster.assert_finishes(&upgrade, NEW);
@@ -279,7 +299,7 @@ fn the_operator_hook_follows_a_commit_that_corrects_an_image_that_never_ran() {
     on_a_thread(|| {
         let example = include_str!("../../../../../examples/pipelines/argo-cd-operator.yaml");
         let upgrade = upgrade_command(example);
-        let mut cluster = cluster("lock: january", Some("imageMissing"));
+        let mut cluster = with_printed_role(Some("imageMissing"));
         pause(&cluster, USER);
         cluster.declare(NEW);
         assert_eq!(cluster.paste(&upgrade), HALTED, "{}", cluster.report());

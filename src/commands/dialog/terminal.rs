@@ -1,4 +1,4 @@
-//! Where the guide prints and asks. Tests answer from a script.
+//! Where a command prints and asks. Tests answer from a script.
 
 use std::io::{self, Write as _};
 
@@ -23,13 +23,12 @@ pub(in crate::commands) trait Terminal {
     fn confirm(&self, question: String) -> Answer<bool>;
     /// The cursor starts at `first`.
     fn select(&self, question: &'static str, options: Vec<String>, first: usize) -> Answer<usize>;
-    fn text(&self, question: &'static str, default: String, objection: Objection)
-    -> Answer<String>;
+    fn text(&self, question: &'static str, objection: Objection) -> Answer<String>;
     fn secret(&self, question: String) -> Answer<SecretString>;
 }
 
 /// The terminal of this process.
-pub(super) struct Console(pub(super) Look);
+pub(in crate::commands) struct Console(pub(in crate::commands) Look);
 
 impl Console {
     fn ask<T: Send + 'static>(
@@ -60,13 +59,8 @@ impl Terminal for Console {
         self.ask(move |look| questions::select(look, question, &options, first))
     }
 
-    fn text(
-        &self,
-        question: &'static str,
-        default: String,
-        objection: Objection,
-    ) -> Answer<String> {
-        self.ask(move |look| questions::text(look, question, &default, objection))
+    fn text(&self, question: &'static str, objection: Objection) -> Answer<String> {
+        self.ask(move |look| questions::text(look, question, objection))
     }
 
     fn secret(&self, question: String) -> Answer<SecretString> {

@@ -17,20 +17,20 @@ use crate::{
 };
 
 pub(in crate::commands) struct User {
-    pub(super) terminal: Box<dyn Terminal>,
-    pub(super) screen: Screen,
-    pub(super) stop: Stop,
+    pub(in crate::commands) terminal: Box<dyn Terminal>,
+    pub(in crate::commands) screen: Screen,
+    pub(in crate::commands) stop: Stop,
     /// The context and the cluster that the user started with.
-    pub(super) destinations: Destinations,
+    pub(in crate::commands) destinations: Destinations,
     /// Adds the flags that the user typed to printed commands.
-    pub(super) suggestions: Suggestions,
+    pub(in crate::commands) suggestions: Suggestions,
 }
 
 fn stopped(why: StopReason) -> Error {
     Error::new(why.exit_code(), why.text())
 }
 
-pub(super) fn declined() -> Error {
+pub(in crate::commands) fn declined() -> Error {
     Error::new(ExitCode::Declined, "declined")
 }
 
@@ -49,7 +49,7 @@ impl User {
         }
     }
 
-    pub(super) fn print(&self, write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) {
+    pub(in crate::commands) fn print(&self, write: impl FnOnce(&mut Vec<u8>) -> io::Result<()>) {
         let mut text = Vec::new();
         if write(&mut text).is_ok() {
             self.terminal.print(&text);
@@ -57,7 +57,7 @@ impl User {
     }
 
     /// Runs work that can be abandoned at any point, until a signal arrives or the cluster is replaced.
-    pub(super) async fn unless_stopped<T>(
+    pub(in crate::commands) async fn unless_stopped<T>(
         &self,
         work: impl Future<Output = Result<T, Error>>,
     ) -> Result<T, Error> {
@@ -68,31 +68,31 @@ impl User {
         }
     }
 
-    pub(super) fn say(&self, text: &str) {
+    pub(in crate::commands) fn say(&self, text: &str) {
         self.print(|out| writeln!(out, "{}", self.screen.err.line("", Tone::Normal, text)));
     }
 
     /// Like `say`, after an empty line.
-    pub(super) fn begin(&self, text: &str) {
+    pub(in crate::commands) fn begin(&self, text: &str) {
         self.say("");
         self.say(text);
     }
 
     /// Prints lines that the user copies, so they are not wrapped.
-    pub(super) fn quote(&self, text: &str) {
+    pub(in crate::commands) fn quote(&self, text: &str) {
         let look = self.screen.err;
         let lines = text.lines().map(|it| look.paint(Tone::Strong, it));
         let text = lines.collect::<Vec<_>>().join("\n  ");
         self.print(|out| writeln!(out, "  {text}"));
     }
 
-    pub(super) fn advise(&self, title: &str, steps: &[NextStep]) {
+    pub(in crate::commands) fn advise(&self, title: &str, steps: &[NextStep]) {
         let steps = self.suggestions.steps(steps);
         self.print(|out| outcome::steps(out, self.screen.err, title, &steps));
     }
 
     /// Shows what baoctl is doing, until the result is dropped.
-    pub(super) fn busy(&self, text: &str) -> Option<StatusLine> {
+    pub(in crate::commands) fn busy(&self, text: &str) -> Option<StatusLine> {
         if !self.screen.is_live() {
             self.say(text);
             return None;
@@ -102,7 +102,7 @@ impl User {
         Some(line)
     }
 
-    pub(super) async fn ask<T>(
+    pub(in crate::commands) async fn ask<T>(
         &self,
         question: impl FnOnce(&dyn Terminal) -> Answer<T>,
     ) -> Result<T, Error> {
@@ -123,7 +123,11 @@ impl User {
     }
 
     /// States the consequence, and fails unless the user accepts it.
-    pub(super) async fn require(&self, consequence: &str, question: &str) -> Result<(), Error> {
+    pub(in crate::commands) async fn require(
+        &self,
+        consequence: &str,
+        question: &str,
+    ) -> Result<(), Error> {
         self.begin(consequence);
         let is_accepted = self.ask(|it| it.confirm(question.to_owned()));
         is_accepted.await?.then_some(()).ok_or_else(declined)
