@@ -17,6 +17,7 @@ COLUMNS = 100
 _LONGEST_COMMAND = 200
 _SECONDS = 420
 _CONTROL = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]")
+_CONFIRMATION = re.compile(r"\[y/N\]|\[type (\S+) to accept\]")
 _SETTINGS = "stty -g"
 
 
@@ -57,6 +58,17 @@ class Dialogue(Terminal):
         self.press(keys if keys == CTRL_C else keys + ENTER)
         return before
 
+    def confirm(self, token: str = "") -> None:
+        """Read up to the confirmation, if there is one, and give it. Before that, enter the token if it is wanted."""
+        while not (prompt := _CONFIRMATION.search(self.text, self._read_to)):
+            if token and "Token for" in self.text:
+                self.answer("Token for", token)
+                token = ""
+            if not self._read():
+                return
+        self.questions += 1
+        self.press((prompt[1] or "y") + ENTER)
+
     def answer_when_asked(self, answers: Mapping[str, str]) -> None:
         """Answer each of these questions once, in any order, while waiting for other text."""
         self.unasked.update(answers)
@@ -76,7 +88,7 @@ class Dialogue(Terminal):
         check(not any(it in self.seen for it in secrets), "a secret appeared on the terminal")
         self._save()
         check(code == expect, f"the exit code is {code}: {self.text[-2500:]}")
-        lines = self.text.split()
+        lines = self.text.replace("^C", " ").split()
         check(lines[0] == lines[-1], f"the terminal's settings changed from {lines[0]} to {lines[-1]}")
         check(self.seen.rfind("\x1b[?25l") <= self.seen.rfind("\x1b[?25h"), "the cursor stays hidden")
         # The length of the scenario's home directory depends on where the checkout is. With the real operator,

@@ -71,7 +71,7 @@ def _upgrade_guided(case: Migration, command: Command) -> None:
     folder, environment = shell(case.ctx)
     dialogue = Dialogue(case.ctx, folder, environment, shlex.join(command))
     dialogue.answer("Token for", case.token)
-    dialogue.answer_when_asked({"Accept the downtime?": "y", "unseal each new pod?": "y", "Snapshot file:": ""})
+    dialogue.answer_when_asked({"Accept the downtime?": "y"})
     dialogue.answer(f"[type {NEWER} to accept]", NEWER)
     dialogue.finish(secrets=(case.token,))
 

@@ -15,7 +15,7 @@ from .repair_case import Case
 
 def _with_data(ctx: Context) -> tuple[Case, OperatedCluster]:
     cluster = operated_cluster(ctx, VERSION, NEWER)
-    case = Case(ctx, cluster, kubeconfig=User(ctx, cluster, "--for", "repair", "--as-operator").kubeconfig)
+    case = Case(ctx, cluster, kubeconfig=User(ctx, cluster, "--for", "repair").kubeconfig)
     case.store(TEXT)
     return case, cluster
 

@@ -140,9 +140,9 @@ class Release:
         return text
 
     def follow(self, text: str, *descriptions: str) -> None:
-        """Run the commands below these descriptions. Each is a part of its line."""
+        """Run the commands below these descriptions. Each is a part of its first line."""
         for description in descriptions:
-            (command, *_) = re.findall(rf"{re.escape(description)}.*:\n +(.*)", text)
+            (command, *_) = re.findall(rf"{re.escape(description)}[^:]*:\n +(.*)", text)
             self.paste(command)
 
     def start(self) -> str:
@@ -422,7 +422,7 @@ def shamir(ctx: Context) -> Entry:
         release.tick()
         cluster.helm_upgrade(image_of(TO))
         message = release.tick(3, says="already applied")
-        check(message.rstrip().endswith("  baoctl upgrade vault/prod --allow-plain-http"), message)
+        check(message.rstrip().endswith("  baoctl upgrade vault/prod"), message)
         stored = release.stored()
         release.tick(3)
         check(release.stored() == stored, "the same result was written again")
@@ -430,7 +430,7 @@ def shamir(ctx: Context) -> Entry:
         with KeyHolder(cluster, after=2):
             dialogue = Dialogue(ctx, ctx.workdir, {**release.environment, **token(cluster)}, message.splitlines()[-1])
             dialogue.answer("Create a temporary token?", "y")
-            dialogue.answer_when_asked({"Accept the downtime?": "y", "unseal each new pod?": "y", "Snapshot file:": ""})
+            dialogue.answer_when_asked({"Accept the downtime?": "y"})
             dialogue.answer("[y/N]", "y")
             dialogue.finish()
         release.tick()

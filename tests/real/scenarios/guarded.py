@@ -11,11 +11,11 @@ from .base import Scenario, Stage, built, check, entry, upgrade, watched
 FROM, TO = "2.6.2", "2.7.2"
 
 
-def upgraded(ctx, guard, told, flags):
+def upgraded(ctx, guard, told, flags, route=()):
     """Without the flags refused, with the reason and nothing written; with them done."""
     cluster, _ = built(ctx, FROM, TO, guard=guard)
     with tempfile.TemporaryDirectory() as folder, watched(ctx, cluster, TO) as beside:
-        first = upgrade(ctx, TO).finish(expect=3)
+        first = upgrade(ctx, TO, *route).finish(expect=3)
         check(told in str(first.result["error"]), f"{told!r} is not in {first.result['error']}")
         check(not (changes := beside.audit.changes()), f"the refused upgrade wrote: {changes}")
         last = upgrade(ctx, TO, *flags(cluster, Path(folder))).finish()
@@ -31,8 +31,8 @@ def _certificate(cluster, folder):
 
 
 SCENARIOS = [
-    Scenario("plain-http", Stage.ROLLING, "listeners without TLS: a token goes there only by name",
+    Scenario("plain-http", Stage.ROLLING, "listeners without TLS: only a direct connection needs the flag",
              partial(upgraded, guard="plain", told="--allow-plain-http",
-                     flags=lambda cluster, folder: ("--allow-plain-http",))),
+                     flags=lambda cluster, folder: (), route=("--connect", "direct"))),
     Scenario("client-certificate", Stage.ROLLING, "listeners that demand a client's certificate",
              partial(upgraded, guard="client-cert", told="--client-cert", flags=_certificate))]

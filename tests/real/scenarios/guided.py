@@ -11,6 +11,7 @@ from typing import Any
 
 from fixture import chart_release
 from fixture.chart import ChartCluster
+from fixture.cluster import OpenBaoCluster
 from fixture.key_holder import KeyHolder
 from fixture.waiting import until
 from stack import helm, images
@@ -33,7 +34,15 @@ _AUDIT_LOG = "/openbao/data/audit.log"
 _AUDIT = f'audit "file" "log" {{ options {{ file_path = "{_AUDIT_LOG}" }} }}\n'
 _ROOT_MAY = ("auth/token/lookup-self", "sys/policies/acl/baoctl-", "auth/token/create")
 _CONFIRMATION = f"[type {TO} to accept]"
-_UPGRADE_ANSWERS = {"Accept the downtime?": "y", "unseal each new pod?": "y", "Snapshot file:": ""}
+_UPGRADE_ANSWERS = {"Accept the downtime?": "y"}
+
+
+def temporary_objects(cluster: OpenBaoCluster) -> list[str]:
+    """Return the policies and tokens that baoctl has created and not removed."""
+    names = list(cluster.admin("GET", "sys/policies/acl?list=true").data["keys"])
+    for accessor in cluster.admin("GET", "auth/token/accessors?list=true").data["keys"]:
+        names.append(cluster.admin("POST", "auth/token/lookup-accessor", {"accessor": accessor}).data["display_name"])
+    return [it for it in names if "baoctl-" in it]
 
 
 class _User:
@@ -54,21 +63,13 @@ class _User:
 
     def start_answered(self) -> Dialogue:
         """Start the upgrade of one server, with every answer given in advance."""
-        flags = f"--to {TO} --allow-plain-http --allow-downtime --snapshot prod.snap"
+        flags = f"--to {TO} --allow-downtime --snapshot prod.snap"
         dialogue = self.start(f"baoctl upgrade -n vault {flags}", BAO_TOKEN=self.root)
         dialogue.answer("Create a temporary token?", "y")
         return dialogue
 
     def finish(self, dialogue: Dialogue, expect: int = 0) -> str:
         return dialogue.finish(expect, (self.root, *self.cluster.secrets()))
-
-    def leftovers(self) -> list[str]:
-        """Return the policies and tokens that baoctl has created and not removed."""
-        admin = self.cluster.admin
-        names = list(admin("GET", "sys/policies/acl?list=true").data["keys"])
-        for accessor in admin("GET", "auth/token/accessors?list=true").data["keys"]:
-            names.append(admin("POST", "auth/token/lookup-accessor", {"accessor": accessor}).data["display_name"])
-        return [it for it in names if "baoctl-" in it]
 
     def root_requests(self) -> list[str]:
         """Return the paths for which any server has received the root token."""
@@ -91,8 +92,8 @@ class _User:
     def check_ordinary_work(self) -> None:
         """Check the result, and that it survives the next `helm upgrade` and a restart of every pod."""
         cluster = self.cluster
-        check(not (left := self.leftovers()), f"these remain in OpenBao: {left}")
-        check((self.folder / "prod.snap").stat().st_size, "the snapshot is empty")
+        check(not (left := temporary_objects(self.cluster)), f"these remain in OpenBao: {left}")
+        check(any(it.stat().st_size for it in self.folder.glob("*.snap")), "no snapshot was saved")
         cluster.helm_upgrade()
         for ordinal in reversed(range(cluster.values.replicas)):
             self.restart(ordinal)
@@ -111,7 +112,7 @@ def default_install(ctx: Context) -> Entry:
     with KeyHolder(user.cluster, after=2):
         dialogue = user.start(TEST_COLUMNS="80")
         dialogue.answer("Upgrade to:", TO)
-        dialogue.answer_when_asked({"Migrate to Raft?": "y", "plain HTTP?": "y", "Token for": user.root})
+        dialogue.answer_when_asked({"Migrate to Raft?": "y", "Token for": user.root})
         dialogue.answer_when_asked(_UPGRADE_ANSWERS)
         dialogue.apply_values(user.cluster)
         dialogue.answer("[y/N]", "y")
@@ -124,17 +125,14 @@ def default_install(ctx: Context) -> Entry:
 
 
 def shamir(ctx: Context) -> Entry:
-    """Three servers with the chart's defaults need six answers, and the root token only creates a token."""
+    """Three servers with the chart's defaults need three answers, and the root token only creates a token."""
     user = _User(ctx, shamir=True, extra_config=_AUDIT)
     cluster, earlier = user.cluster, len(user.root_requests())
     with KeyHolder(cluster, after=2):
         with served(ctx, cluster, TO) as beside:
             dialogue = user.start()
             dialogue.answer("Upgrade to:", TO)
-            dialogue.answer("plain HTTP?", "y")
             dialogue.answer("Token for", user.root)
-            dialogue.answer("unseal each new pod?", "y")
-            dialogue.answer("Snapshot file:", "")
             dialogue.read_to("trial: a throwaway")
             dialogue.apply_values(cluster)
             plan = dialogue.answer(_CONFIRMATION, TO).split("Your values are applied.")[1]
@@ -159,14 +157,13 @@ def rolling_update(ctx: Context) -> Entry:
         dialogue.answer("Upgrade to:", TO)
         dialogue.answer("Send it to", "y")
         dialogue.answer("Create a temporary token?", "y")
-        dialogue.answer("Snapshot file:", "")
         return dialogue
 
     def interrupt() -> list[list[str]]:
         dialogue = begin("baoctl upgrade")
         dialogue.answer("waiting until your values are applied", CTRL_C)
         printed = commands(user.finish(dialogue, _INTERRUPTED))
-        check(not (left := user.leftovers()), f"these remain in OpenBao: {left}")
+        check(not (left := temporary_objects(user.cluster)), f"these remain in OpenBao: {left}")
         return printed
 
     try:
@@ -197,7 +194,6 @@ def operator(ctx: Context) -> Entry:
         dialogue = Dialogue(ctx, folder, environment)
         dialogue.answer("Upgrade to:", TO)
         dialogue.answer("Impersonate the operator?", "y")
-        dialogue.answer("Snapshot file:", "")
         dialogue.answer(_CONFIRMATION, TO)
         (command,) = commands(dialogue.finish(0, tuple(cluster.secrets())).split("in a pipeline")[1])
         Baoctl(ctx, *(it.replace("SNAPSHOTS", str(folder)) for it in command[1:])).finish()
@@ -211,11 +207,8 @@ def stopped(ctx: Context) -> Entry:
     (user.folder / "prod.snap").write_text("an older snapshot")
     answers = [
         ("Upgrade to:", TO),
-        ("plain HTTP?", "y"),
         ("Token for", user.root),
         ("Accept the downtime?", "y"),
-        ("unseal each new pod?", "y"),
-        ("Snapshot file:", ""),
     ]
 
     def answered(given: list[tuple[str, str]], line: str = "baoctl upgrade") -> Dialogue:
@@ -226,17 +219,17 @@ def stopped(ctx: Context) -> Entry:
 
     for count, (question, _) in enumerate(answers):
         user.finish(answered([*answers[:count], (question, CTRL_C)]), _INTERRUPTED)
-    user.finish(answered([*answers[:3], ("Accept the downtime?", "")]), _DECLINED)
-    dialogue = answered(answers[:2], "timeout --foreground --preserve-status 15 baoctl upgrade")
+    user.finish(answered([*answers[:2], ("Accept the downtime?", "")]), _DECLINED)
+    dialogue = answered(answers[:1], "timeout --foreground --preserve-status 15 baoctl upgrade")
     dialogue.read_to("Token for")
     user.finish(dialogue, _TERMINATED)
     # A cluster that only the search has found gets no token before the user has seen its name.
     user.finish(answered([("Continue with vault/prod?", "n")], f"baoctl upgrade --to {TO}"), _DECLINED)
-    check(not (left := user.leftovers()), f"these remain in OpenBao: {left}")
+    check(not (left := temporary_objects(user.cluster)), f"these remain in OpenBao: {left}")
 
-    dialogue = answered([*answers[:2], ("Token for", "s.mistyped")])
+    dialogue = answered([*answers[:1], ("Token for", "s.mistyped")])
     dialogue.read_to("needs another token")
-    for question, keys in answers[2:]:
+    for question, keys in answers[1:]:
         dialogue.answer(question, keys)
     dialogue.read_to("waiting until your values are applied")
     image = cluster.values.image.rpartition(":")[0]
@@ -249,15 +242,14 @@ def stopped(ctx: Context) -> Entry:
 
     # On the same machine, the guide would remove the first token itself.
     dialogue = user.start(shlex.join(commands(output, "baoctl")[-1]), XDG_STATE_HOME=str(ctx.workdir / "elsewhere"))
-    dialogue.answer("plain HTTP?", "y")
     dialogue.read_to("waiting for a leader")
     with KeyHolder(cluster):
         dialogue.answer("Token for", user.root)
         dialogue.answer("[y/N]", "y")
         user.finish(dialogue)
-    check(user.leftovers(), "the sealed server revoked a token")
+    check(temporary_objects(user.cluster), "the sealed server revoked a token")
     _run_bao(user, commands(output, "bao"))
-    until(lambda: not user.leftovers(), 10, "the printed commands remove the first token")
+    until(lambda: not temporary_objects(user.cluster), 10, "the printed commands remove the first token")
     check((user.folder / "prod.snap").read_text() == "an older snapshot", "the older snapshot was replaced")
     check(set(cluster.versions().values()) == {TO}, f"the server runs {cluster.versions()}")
     check_secret(cluster)
@@ -317,9 +309,9 @@ def switched_context(ctx: Context) -> Entry:
     # Any use of this context fails, because its cluster is not defined.
     config["contexts"].append({"name": "other", "context": {"cluster": "other"}})
     file.write_text(json.dumps(config))
-    flags = f"--to {TO} --allow-plain-http --allow-downtime --snapshot prod.snap"
+    flags = f"--to {TO} --allow-downtime --snapshot prod.snap"
     dialogue = user.start(f"baoctl upgrade -n vault {flags}", KUBECONFIG=str(file))
-    dialogue.answer(f"Token for vault/prod (context {own})", user.root)
+    dialogue.answer(f"(context {own}):", user.root)
     request = dialogue.read_to("waiting until your values are applied")
     check(all(own in it for it in commands(request)), f"a command lacks the context: {request}")
     file.write_text(json.dumps({**config, "current-context": "other"}))
@@ -334,7 +326,7 @@ def switched_context(ctx: Context) -> Entry:
 def patch_release(ctx: Context) -> Entry:
     """A reversible upgrade saves one snapshot without a question, and says what a pinned tag means."""
     user = _User(ctx, "2.7.1", replicas=1)
-    dialogue = user.start(f"baoctl upgrade -n vault --to {TO} --allow-plain-http --allow-downtime", BAO_TOKEN=user.root)
+    dialogue = user.start(f"baoctl upgrade -n vault --to {TO} --allow-downtime", BAO_TOKEN=user.root)
     dialogue.answer("Create a temporary token?", "y")
     dialogue.read_to("no longer upgrade the server")
     dialogue.apply_values(user.cluster)
@@ -351,7 +343,7 @@ def pending_minor(ctx: Context) -> Entry:
     status = user.finish(user.start("baoctl status -n vault"))
     check("pending-irreversible" in status, f"status does not warn: {status}")
     dialogue = user.start(shlex.join(commands(status, "baoctl")[0]))
-    dialogue.answer_when_asked({"plain HTTP?": "y", "Token for": user.root, **_UPGRADE_ANSWERS})
+    dialogue.answer_when_asked({"Token for": user.root, **_UPGRADE_ANSWERS})
     dialogue.answer(_CONFIRMATION, TO)
     user.finish(dialogue)
     user.check_ordinary_work()
@@ -369,7 +361,7 @@ def late_restart(ctx: Context) -> Entry:
     dialogue.press(TO + "\r")
     check("has restarted with" in user.finish(dialogue, _REFUSED), "the refusal does not name the restart")
     cluster.helm_upgrade(old)
-    words = ("restore", *ON, user.folder / "prod.snap.early", "--reinitialize", "--allow-plain-http", "--yes")
+    words = ("restore", *ON, user.folder / "prod.snap.early", "--reinitialize", "--yes")
     Baoctl(ctx, *words, output="json").finish()
     check(set(cluster.versions().values()) == {FROM}, f"the server runs {cluster.versions()}")
     check_secret(cluster)
@@ -380,7 +372,7 @@ def disturbed_migration(ctx: Context, is_held: bool) -> Entry:
     """A hold withholds the template that goes with the new storage, or the server restarts on the empty storage."""
     strategy = "RollingUpdate" if is_held else "OnDelete"
     user = _User(ctx, standalone=True, replicas=1, shamir=True, update_strategy=strategy, config_annotation=is_held)
-    cluster, dialogue = user.cluster, user.start(f"baoctl upgrade vault/prod -n vault --to {TO} --allow-plain-http")
+    cluster, dialogue = user.cluster, user.start(f"baoctl upgrade vault/prod -n vault --to {TO}")
     answers = {"Migrate to Raft?": "y", "Token for": user.root, **_UPGRADE_ANSWERS}
     dialogue.answer_when_asked(answers)
     dialogue.apply_values(cluster)
@@ -409,7 +401,7 @@ def umbrella(ctx: Context, dependency: str) -> Entry:
     user = _User(ctx, replicas=1, dependency=dependency)
     cluster, state = user.cluster, user.folder
     user.folder = chart = chart_release.umbrella(ctx.stack, cluster.values)
-    dialogue = user.start(f"baoctl upgrade -n vault --to {TO} --allow-plain-http", XDG_STATE_HOME=str(state))
+    dialogue = user.start(f"baoctl upgrade -n vault --to {TO}", XDG_STATE_HOME=str(state))
     dialogue.answer_when_asked({"Token for": user.root, **_UPGRADE_ANSWERS})
     request = dialogue.read_to("waiting until your values are applied")
     (snippet,) = map(textwrap.dedent, re.findall(r"(?:^ +[\w-]+:\n)+ +tag: .*\n", request, re.M))
@@ -437,7 +429,7 @@ def pending_change(ctx: Context) -> Entry:
     user = _User(ctx, replicas=1)
     cluster, pods = user.cluster, pod_uids(user.cluster)
     cluster.helm_upgrade(environment=(("TZ", "UTC"),))
-    dialogue = user.start("baoctl upgrade -n vault --allow-plain-http")
+    dialogue = user.start("baoctl upgrade -n vault")
     # The entry of each version says whether it is reversible.
     menu = dialogue.answer("reversible,", "")
     check("pending change" in menu, f"the pending change does not precede the versions: {menu}")
@@ -457,7 +449,7 @@ def paused(ctx: Context) -> Entry:
     Baoctl(ctx, "pause", *ON, "--reason", "change freeze", output="json").finish()
     dialogue.limit(30)
     user.finish(dialogue, _PAUSED)
-    check(not (left := user.leftovers()), f"these remain in OpenBao: {left}")
+    check(not (left := temporary_objects(user.cluster)), f"these remain in OpenBao: {left}")
     check(pod_uids(user.cluster) == pods, "the pod was replaced")
     return entry(FROM, FROM, replicas=1, exit_code=_PAUSED)
 

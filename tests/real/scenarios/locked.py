@@ -9,7 +9,7 @@ from .base import (ON, PLAIN_ADMIN, Audit, Baoctl, Before, Scenario, Stage, buil
 
 FIRST, MIDDLE, LAST = "2.6.1", "2.6.2", "2.7.2"
 POLICY = "lock-managed-resource-mutations"
-WAYS = ("--as-operator", "--maintenance-override")
+WAYS = ("--as-operator",)
 MASTER = "master"
 OVERRIDE = "locked-override"
 # Marks that no object may keep: the lock's key, and whatever says who turned it.
@@ -83,7 +83,7 @@ def override(ctx):
 def _overridden(ctx, cluster, generation, identity, name):
     with locked(cluster, generation), watched(ctx, cluster, LAST) as beside:
         beside.audit = audit = Audit(ctx.stack, name)
-        run = upgrade(ctx, LAST, "--maintenance-override", **identity).finish()
+        run = upgrade(ctx, LAST, **identity).finish()
     check(not (left := marks(cluster)), f"left behind: {left}")
     acting = [one for one in audit.requests() if "impersonatedUser" in one]
     check(not acting, f"somebody was impersonated: {acting}")

@@ -15,12 +15,13 @@ from .chart import served
 from .chart_case import Entry, check_secret
 from .chart_rolling_update import check_strategy_restored
 from .dialogue import CTRL_C
+from .guided import temporary_objects
 from .operator_case import beside_other, check_version, get_stuck, is_upgrading, under_load
-from .page_reader import Reader, blocks, reading, reading_with_chart
+from .page_reader import Reader, blocks, check_quiet, reading, reading_with_chart
 from .rest import pod_uids
 from .restarted import renewed
 
-OLDER, FROM, TO = "2.6.1", "2.6.2", "2.7.2"
+OLDER, FROM, PATCHED, TO = "2.6.1", "2.6.2", "2.7.1", "2.7.2"
 _PAUSED, _INTERRUPTED = 7, 130
 
 
@@ -28,25 +29,26 @@ def rolling_with_operator(ctx: Context) -> Entry:
     role, upgrade = blocks("rolling", "With the operator")
     with under_load(ctx, FROM, TO) as (cluster, beside), reading(ctx, cluster) as reader:
         reader.administer(role)
-        reader.run(upgrade)
+        shown = reader.run(upgrade)
+        check("your maintenance permission" in shown, f"the plan does not name the permission: {shown}")
+        check_quiet(shown)
         check_version(cluster, TO)
     return entry(FROM, TO, [], beside, exit_code=0)
 
 
 def rolling_with_chart(ctx: Context, strategy: str = "OnDelete") -> Entry:
     """The user pauses and repeats the upgrade. With RollingUpdate, they hold the rollout, and interrupt it instead."""
-    role, login, review, apply = blocks("rolling", "With the Helm chart")
+    role, review, apply = blocks("rolling", "With the Helm chart")
     helm, upgrade, status = apply.splitlines()
     is_held = strategy == "RollingUpdate"
     with reading_with_chart(ctx, FROM, TO, shamir=True, update_strategy=strategy) as reader:
         cluster, pods = reader.cluster, pod_uids(reader.cluster)
         assert isinstance(cluster, ChartCluster)
         reader.administer(role)
-        reader.administer(login)
         reader.edit_values(image=image_of(TO))
         if is_held:
             reader.run(blocks("helm-chart", "Clusters with `RollingUpdate`")[0])
-        reader.run(review)
+        check_quiet(reader.run(review))
         with served(ctx, cluster, TO) as beside:
             reader.run(helm)
             check(pod_uids(cluster) == pods, "Helm replaced a pod")
@@ -62,8 +64,8 @@ def rolling_with_chart(ctx: Context, strategy: str = "OnDelete") -> Entry:
                     first.finish(_PAUSED)
                 reader.run(f"{upgrade}\n{status}")
         (snapshot,) = reader.folder.glob("*.snap")
-        for file in (reader.folder / "baoctl.token", snapshot):
-            check(stat.S_IMODE(file.stat().st_mode) == 0o600, f"other users can read {file.name}")
+        check(stat.S_IMODE(snapshot.stat().st_mode) == 0o600, f"other users can read {snapshot.name}")
+        check(not (left := temporary_objects(cluster)), f"these remain in OpenBao: {left}")
     if is_held:
         check_strategy_restored(cluster)
     renewed(pods, cluster)
@@ -74,20 +76,20 @@ def rolling_with_chart(ctx: Context, strategy: str = "OnDelete") -> Entry:
 def blue_green(ctx: Context) -> Entry:
     """The user goes back from each stage, and then finishes the upgrade."""
     (role,) = blocks("blue-green", "Set up access")
-    start, cut_over, finish = blocks("blue-green", "Upgrade")
+    _, start, cut_over, finish = blocks("blue-green", "Upgrade")
     abort, roll_back = blocks("blue-green", "The way back")
-    with under_load(ctx, blue_green=True) as (cluster, beside), reading(ctx, cluster) as reader:
+    with under_load(ctx, PATCHED, TO, blue_green=True) as (cluster, beside), reading(ctx, cluster) as reader:
         reader.administer(role)
         for stops, last in (([start], abort), ([start, cut_over], roll_back), ([start, cut_over], finish)):
             for block in stops:
                 reader.run(block, _PAUSED)
             reader.run(last)
-            check_version(cluster, FROM if last == finish else OLDER)
-    return entry(OLDER, FROM, [], beside, exit_code=0)
+            check_version(cluster, TO if last == finish else PATCHED)
+    return entry(PATCHED, TO, [], beside, exit_code=0)
 
 
 def _pause_during(reader: Reader, flags: str) -> None:
-    upgrade = reader.start(f"baoctl upgrade rolling -n vault --as-operator --progress plain {flags}")
+    upgrade = reader.start(f"baoctl upgrade rolling -n vault --progress plain {flags}")
     upgrade.read_to("replacing")
     shown = reader.run(blocks("pause", "Pause")[0])
     check("storage maintenance" in shown, f"status does not show the pause: {shown}")

@@ -55,7 +55,6 @@ def recordings(ctx: Context) -> Entry:
         with recorder.record("upgrade", "baoctl upgrade") as dialogue:
             dialogue.answer("Upgrade to:", TO)
             dialogue.answer("Token for", root[0])
-            dialogue.answer("Snapshot file:", "")
             dialogue.apply_values(cluster)
             dialogue.answer(f"[type {TO} to accept] ", TO)
         check(root[0] not in dialogue.seen, "the root token appeared on the terminal")

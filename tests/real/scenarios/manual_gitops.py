@@ -59,14 +59,14 @@ class _User:
             prompt.finish(0, (key,))
 
     def upgrade(self, dialogue: Dialogue, confirmation: tuple[str, str] = ("[y/N]", "y")) -> None:
-        answers = {"Token for": self.root, "Accept the downtime?": "y", "unseal each new pod?": "y"}
-        dialogue.answer_when_asked({**answers, "plain HTTP?": "y", "Snapshot file:": ""})
+        answers = {"Token for": self.root, "Accept the downtime?": "y"}
+        dialogue.answer_when_asked(answers)
         dialogue.answer(*confirmation)
         self.unseal(dialogue.read_to("bao operator unseal") + dialogue.read_to("\n"))
 
     def restore(self, block: str, snapshot: Path) -> None:
         token = documented("baoctl-repair", "guides/repair")
-        lines = re.sub("(baoctl restore .*)", r"\1 --allow-plain-http", block).replace("prod.snap", snapshot.name)
+        lines = block.replace("prod.snap", snapshot.name)
         dialogue = self.with_bao(token + lines)
         dialogue.answer("[y/N]", "y")
         self.unseal(dialogue.read_to("bao operator unseal") + dialogue.read_to("\n"))
@@ -83,8 +83,9 @@ class _User:
 def _patch(user: _User) -> None:
     user.cluster.helm_upgrade(image_of(TO))
     user.release.tick(3)
-    token = documented("bao token create", "reference/authentication")
-    user.with_bao(token + documented("--trial", "guides/manual-unsealing")).finish()
+    trial = user.terminal(documented("--trial", "guides/manual-unsealing").strip())
+    trial.answer("Token for", user.root)
+    trial.finish(0, (user.root,))
     recorder = Recorder(user.ctx, user.folder, user.environment)
     shown = recorder.show("red", documented("baoctl status").strip(), "")
     with recorder.record("keys", re.findall(r"baoctl upgrade vault/prod.*", shown)[0]) as dialogue:
@@ -151,7 +152,7 @@ def _undo_minor_version(user: _User) -> None:
     release.tick(_PAUSED)
     release.status("restore a snapshot from before the upgrade")
     plan = release.paste(f"baoctl restore prod {snapshot} -n vault --reinitialize --dry-run")
-    check("No snapshot of the current data is saved" in plan, f"without --allow-plain-http, the plan is {plan}")
+    check("Save a snapshot from prod-0" in plan, f"the plan has no backup: {plan}")
     user.restore(documented("baoctl resume", "guides/repair"), snapshot)
     user.check_green()
 

@@ -24,7 +24,7 @@ from .terminal import shell
 _REFUSED, _PAUSED = 3, 7
 _RESTORE_SECONDS = 5
 _UNATTENDED = ("--as-operator", "--yes")
-_CONSENTS = {"Impersonate the operator?": "y", "Accept the downtime?": "y", "Snapshot file:": ""}
+_CONSENTS = {"Impersonate the operator?": "y", "Accept the downtime?": "y"}
 
 
 class _Reported(NamedTuple):

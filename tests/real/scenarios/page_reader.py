@@ -26,12 +26,19 @@ from .terminal import shell
 
 _RELEASE = "openbao"
 _BAO_VERSION = "2.6.2"
+_ABOUT_TARGET = re.compile(r"version\.(vulnerable|behavior)")
 
 
 def blocks(page: str, heading: str) -> list[str]:
     """Return the blocks of commands below a heading of a guide, up to the next heading."""
     section = (REPOSITORY / f"docs/guides/{page}.md").read_text().split(f"# {heading}\n")[1].split("\n## ")[0]
     return [textwrap.dedent(it).strip() for it in re.findall(r"```console\n(.*?) *```", section, re.DOTALL)]
+
+
+def check_quiet(text: str) -> None:
+    """Check that a healthy cluster gets no warning, except for those about the target version."""
+    warnings = [it for it in re.findall(r"^.*(?:warning:|^ +! ).*", text, re.M) if not _ABOUT_TARGET.search(it)]
+    check(not warnings, f"a healthy cluster has warnings: {warnings}")
 
 
 @dataclass
@@ -62,18 +69,26 @@ class Reader:
             dialogue.press(f"{self.root_token}\r")
         dialogue.finish()
 
-    def start(self, line: str, typing: str = "") -> Dialogue:
-        """Start a command as a member of the page's group, and confirm its plan with y, or by typing a word."""
-        kubeconfig = self.ctx.stack.kubeconfig_for("upgrader", ("openbao-upgraders",))
-        dialogue = self._terminal(line, KUBECONFIG=str(kubeconfig))
-        if dialogue.until(f"[type {typing} to accept]" if typing else "[y/N]"):
-            dialogue.press(f"{typing or 'y'}\r")
+    def start(self, line: str) -> Dialogue:
+        """Start a command as a member of the page's group. Enter the root token if asked, and confirm the plan."""
+        dialogue = self.type(line)
+        dialogue.confirm(self.root_token)
         return dialogue
+
+    def type(self, line: str, group: str = "openbao-upgraders", **variables: str) -> Dialogue:
+        """Start a command as a member of a group, and answer nothing."""
+        kubeconfig = self.ctx.stack.kubeconfig_for(f"one-of-{group}", (group,))
+        return self._terminal(line, KUBECONFIG=str(kubeconfig), **variables)
 
     def run(self, block: str, expect: int = 0) -> str:
         """Run each line of a block, of which the last exits with `expect`, and return what they print."""
         *first, last = block.splitlines()
-        return "".join([*(self.start(it).finish() for it in first), self.start(last).finish(expect)])
+        return "".join([*(self.finish(self.start(it)) for it in first), self.finish(self.start(last), expect)])
+
+    def finish(self, dialogue: Dialogue, expect: int = 0) -> str:
+        """Wait for a command, and return all that it has printed."""
+        dialogue.finish(expect, (self.root_token,) if self.root_token else ())
+        return dialogue.text
 
     def run_job(self, block: str) -> None:
         """Run a block as a CI job does: without a terminal, and with the kubeconfig that the page creates."""

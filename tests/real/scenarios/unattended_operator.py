@@ -48,7 +48,7 @@ def _upgrade_during_maintenance(ctx: Context, cluster: OperatedCluster) -> None:
     folder, environment = shell(ctx)
     dialogue = Dialogue(ctx, folder, environment, shlex.join(["baoctl", *upgrade]))
     questions = ("Impersonate the operator?", "Unpause the operator for a few seconds?", "Accept the downtime?")
-    dialogue.answer_when_asked(dict.fromkeys(questions, "y") | {"Snapshot file:": ""})
+    dialogue.answer_when_asked(dict.fromkeys(questions, "y"))
     dialogue.answer(f"[type {_NEXT} to accept]", _NEXT)
     dialogue.finish(0, tuple(cluster.secrets()))
     check(set(cluster.versions().values()) == {_NEXT} and _is_paused(cluster), "the guide has ended the maintenance")
