@@ -57,9 +57,9 @@ def way_back(ctx: Context) -> Entry:
         earlier = _reader(restored, "read")
         for node in restored.wait().nodes():
             node.ask("GET", "kv/data/kept", token=earlier)
-        role = "baoctl rbac restored -n vault --for repair --as-operator --subject group:openbao-upgraders"
+        role = "baoctl rbac restored -n vault --for repair --subject group:openbao-upgraders"
         reader.administer(f"{role} | kubectl apply -f -")
-        printed = reader.start(restore, typing=f"{restored.namespace}/{restored.name}").finish()
+        printed = reader.start(restore).finish()
         restored.use_token(allowed)
         _paste_bao_commands(restored, printed, reader.folder)
     check(all(_serves(node, allowed, denied) for node in restored.nodes()), "a server lacks the data or the policy")
