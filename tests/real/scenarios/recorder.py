@@ -24,6 +24,7 @@ class Recorder:
         dialogue.finish(expect, (token,) if token else ())
         # The first and the last line are the terminal's settings.
         shown = dialogue.seen.partition("\n")[2].rpartition(dialogue.text.split()[0])[0]
+        shown = shown.replace(str(self.folder), "/srv/openbao-ops")
         # A live view is redrawn hundreds of times.
         compressed = gzip.compress(f"$ {line}\r\n{shown}".encode(), mtime=0)
         (self.ctx.workdir / f"recordings/{name}.txt.gz").write_bytes(compressed)
