@@ -102,10 +102,19 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             Err(failure) => return Ok(Box::pin(self.refused(failure, &view, has_goal)).await),
         };
         let mut warnings = plan.warnings;
-        warnings.extend(self.backup(&plan.repair, is_resumed)?);
+        let mut planned = report(Some(&plan.repair), &view);
+        match self.check_backup(&plan.repair, is_resumed)? {
+            Backup::Unplanned => {}
+            Backup::Impossible(why) => warnings.push(why),
+            Backup::To(place) => {
+                let mut rows = planned.steps.iter_mut().zip(&plan.repair.steps);
+                if let Some((row, _)) = rows.find(|(row, step)| !row.done && saves_backup(step)) {
+                    row.description = format!("{} (the backup goes to {place})", row.description);
+                }
+            }
+        }
         let unseal = Box::pin(unseal_test::check_connection(self.session, &view.observed)).await;
         warnings.extend(unseal.map(|it| it.message));
-        let mut planned = report(Some(&plan.repair), &view);
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
         if let Some(trial) = &trial {
             let mut findings = trial.forecast();
@@ -185,7 +194,9 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             "Start"
         };
         let target = self.session.kubernetes.server.describe(cluster);
-        let question = format!("{verb} this {} on {target}?", repair.goal.noun());
+        let snapshot = self.request.snapshot.as_ref();
+        let source = snapshot.map_or_default(|it| format!(" of {}", it.record.file));
+        let question = format!("{verb} this {}{source} on {target}?", repair.goal.noun());
         let needs_statement =
             repair.has_foreign_snapshot && !is_resumed && !self.request.options.accepts_data_loss;
         let word = needs_statement.then(|| cluster.to_string());
@@ -246,24 +257,20 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         Ok(warnings)
     }
 
-    /// If a remaining step backs up the current data, checks the backup's destination and returns a
-    /// note that says where it is saved.
-    fn backup(&self, repair: &Repair, is_resumed: bool) -> Result<Option<String>, Error> {
-        if !repair
-            .remaining()
-            .any(|step| matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload))
-        {
-            return Ok(None);
+    /// If a remaining step backs up the current data, checks the backup's destination.
+    fn check_backup(&self, repair: &Repair, is_resumed: bool) -> Result<Backup, Error> {
+        if !repair.remaining().any(saves_backup) {
+            return Ok(Backup::Unplanned);
         }
         if self.session.nodes.has_refused_root_token() {
-            return Ok(Some(
+            return Ok(Backup::Impossible(
                 "No snapshot of the current data is saved, because the token is a root token. To \
                  save one, pass --allow-root-token"
                     .to_owned(),
             ));
         }
         if let Some(why) = self.session.nodes.why_without_token() {
-            return Ok(Some(format!(
+            return Ok(Backup::Impossible(format!(
                 "No snapshot of the current data is saved: {why}"
             )));
         }
@@ -295,9 +302,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
             None if directory.as_os_str().is_empty() => "the current directory".to_owned(),
             None => directory.display().to_string(),
         };
-        Ok(Some(format!(
-            "The snapshot of the current data is saved to {name}"
-        )))
+        Ok(Backup::To(name))
     }
 
     /// The command for the user's goal. It gets their other flags when it is printed.
@@ -310,6 +315,17 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         let typed = &mut self.suggestions.borrow_mut().typed;
         *typed = typed.clone().without(name);
     }
+}
+
+/// What a repair does about a snapshot of the current data.
+enum Backup {
+    Unplanned,
+    Impossible(String),
+    To(String),
+}
+
+const fn saves_backup(step: &Step) -> bool {
+    matches!(step, Step::Save | Step::TrySave { .. } | Step::Upload)
 }
 
 fn declined() -> Error {

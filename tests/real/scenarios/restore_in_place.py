@@ -133,7 +133,7 @@ def same_names(ctx: Context) -> Entry:
             case.token = token
             case.refused("restore", foreign, *flags, saying="with another cluster's")
             plan = case.run("restore", own, *flags, "--dry-run")
-            check("vault/prod itself" in str(plan["warnings"]), f"the plan does not name the source: {plan}")
+            check("snapshot is from" not in str(plan["warnings"]), f"the plan names another source: {plan}")
         case.check_whole(_LATER)
         case.run("restore", own)
         case.check_whole(_TEXT)

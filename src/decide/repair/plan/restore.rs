@@ -103,11 +103,7 @@ impl Draft<'_> {
         let cluster = &self.cluster.reference;
         let source = origin::describe(snapshot);
         let why = match origin::of(snapshot, self.view) {
-            Origin::Own => {
-                self.warnings
-                    .push(format!("The snapshot is from {cluster} itself"));
-                return;
-            }
+            Origin::Own => return,
             Origin::Unneeded => {
                 self.warnings.push(format!(
                     "The snapshot is from {source}. {cluster} has no data of its own yet"
