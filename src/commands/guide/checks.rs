@@ -186,11 +186,13 @@ impl<E: Environment> Guide<'_, E> {
         finding: &Finding,
         session: &SessionOf<E>,
     ) -> Result<(), Error> {
+        let found = sentence(&finding.message);
         if let Some(flag) = covered_flag(finding, session, self.typed.has("--snapshot")) {
+            // The user may have to apply their values before the plan asks for confirmation.
+            self.user.say(&found);
             self.answer(flag);
             return Ok(());
         }
-        let found = sentence(&finding.message);
         let (consequence, text) = match question {
             // The finding then refuses the upgrade, and names its flag.
             Question::Token | Question::Snapshot => return Ok(()),
