@@ -158,11 +158,13 @@ pub(super) async fn run(
         purpose: Some(Purpose::Repair),
     };
     let dialog = Dialog::begin(screen, destinations, &session, flags)?;
-    let needs_token = goal.needs_token() && !arguments.allow_root_token;
+    // A restore onto empty volumes works without a token, but then saves no backup.
+    let is_restore = matches!(goal, Goal::Restore { .. });
+    let uses_token = (is_restore || goal.needs_token()) && !arguments.allow_root_token;
     let is_needed = async |session: &RealSession| {
-        session.kubernetes.needs_impersonation || needs_token && has_leader(session).await
+        session.kubernetes.needs_impersonation || uses_token && has_leader(session).await
     };
-    let is_upload = needs_token && matches!(goal, Goal::Restore { .. });
+    let is_upload = uses_token && is_restore && goal.needs_token();
     let objection = (is_upload && session.access.jwt && has_leader(&session).await)
         .then_some("the operator's login cannot restore a snapshot");
     let work = async |session: &RealSession| work(session, &|| Ok(dialog.stop())).await;

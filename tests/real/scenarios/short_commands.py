@@ -134,6 +134,8 @@ def with_chart(ctx: Context) -> Entry:
             check(not (left := temporary_objects(cluster)), f"these remain in OpenBao: {left}")
             shown = reader.run("baoctl restore prod.snap -n vault")
             check("could not be revoked" not in shown, f"the restore has erased that token: {shown}")
+        plan = reader.run("baoctl restore prod.snap -n vault --reinitialize --dry-run")
+        check("the backup goes to" in " ".join(plan.split()), f"the plan has no backup: {plan}")
         check_secret(cluster)
         check(not (files := _holds_token(reader.folder)), f"these files have a token: {files}")
     return entry(FROM, FROM, exit_code=0)
