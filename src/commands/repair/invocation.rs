@@ -103,16 +103,8 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         };
         let mut warnings = plan.warnings;
         let mut planned = report(Some(&plan.repair), &view);
-        match self.check_backup(&plan.repair, is_resumed)? {
-            Backup::Unplanned => {}
-            Backup::Impossible(why) => warnings.push(why),
-            Backup::To(place) => {
-                let mut rows = planned.steps.iter_mut().zip(&plan.repair.steps);
-                if let Some((row, _)) = rows.find(|(row, step)| !row.done && saves_backup(step)) {
-                    row.description = format!("{} (the backup goes to {place})", row.description);
-                }
-            }
-        }
+        let backup = self.check_backup(&plan.repair, is_resumed)?;
+        warnings.extend(backup.show_in(&mut planned.steps, &plan.repair));
         let unseal = Box::pin(unseal_test::check_connection(self.session, &view.observed)).await;
         warnings.extend(unseal.map(|it| it.message));
         let trial = Box::pin(self.plan_trial(&plan.repair, &view)).await?;
@@ -322,6 +314,22 @@ enum Backup {
     Unplanned,
     Impossible(String),
     To(String),
+}
+
+impl Backup {
+    /// Adds the destination to the step that saves the backup, or else returns a warning if there is one.
+    fn show_in(self, rows: &mut [StepRow], repair: &Repair) -> Option<String> {
+        match self {
+            Self::Unplanned => None,
+            Self::Impossible(why) => Some(why),
+            Self::To(place) => {
+                let mut rows = rows.iter_mut().zip(&repair.steps);
+                let (row, _) = rows.find(|(row, step)| !row.done && saves_backup(step))?;
+                row.description = format!("{} (the backup goes to {place})", row.description);
+                None
+            }
+        }
+    }
 }
 
 const fn saves_backup(step: &Step) -> bool {
