@@ -85,7 +85,8 @@ pub(super) fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding
                 ID,
                 format!("paused by {request}; your upgrade ends that pause"),
             );
-            if request.reason.as_deref() == Some(PauseRequest::GUIDE_WAITS) {
+            let resumes_own_pause = preflight.resuming && request.by == preflight.intent.user;
+            if resumes_own_pause || request.reason.as_deref() == Some(PauseRequest::GUIDE_WAITS) {
                 return warning.remark(Remark::Minor);
             }
             warning
