@@ -198,8 +198,14 @@ impl Invocation<'_> {
             return Ok(false);
         };
         session.forget_token().await;
+        let snapshot = if self.arguments.waivers.allow_no_snapshot {
+            ""
+        } else {
+            ", so baoctl first saves a snapshot"
+        };
         let question = format!(
-            "{}\nOnce you apply this change, any restart begins that upgrade of {}. Continue?",
+            "{}\nOnce you apply this change, any restart begins that upgrade of {}{snapshot}. \
+             Continue?",
             sentence(&only.message),
             session
                 .kubernetes
