@@ -44,11 +44,11 @@ def way_back(ctx: Context) -> Entry:
         reader.administer(blocks("rolling", "With the operator")[0])
         with writing(ctx, cluster) as beside:
             reader.run(
-                f"baoctl upgrade rolling -n vault --to {TO} --as-operator --accept-one-way --snapshot prod.snap --yes"
+                f"baoctl upgrade rolling -n vault --to {TO} --accept-one-way --snapshot prod.snap --yes"
             )
             check_version(cluster, TO)
         cluster.admin("POST", "kv/data/kept", {"data": {"text": "written after the upgrade"}})
-        refusal = reader.run("baoctl upgrade rollback -n vault --as-operator", expect=3)
+        refusal = reader.run("baoctl upgrade rollback -n vault", expect=3)
         check("baoctl restore NEW" in refusal, f"the refusal does not print the way back: {refusal}")
         reader.run("baoctl snapshot save now.snap -n vault")
 
@@ -93,8 +93,8 @@ def beside_operator(ctx: Context) -> Entry:
     file, on_cluster = ctx.workdir / "before.snap", (cluster.name, "-n", cluster.namespace)
     lines = (
         ("snapshot", "save", *on_cluster, file),
-        ("repair", "member", *on_cluster, "prod-0", "--as-operator", "--yes"),
-        ("restore", *on_cluster, file, "--as-operator", "--yes"),
+        ("repair", "member", *on_cluster, "prod-0", "--yes"),
+        ("restore", *on_cluster, file, "--yes"),
     )
     runs = [Baoctl(ctx, *words, environment=token(cluster), output="json").finish() for words in lines]
     cluster.wait(seconds=10)
@@ -103,7 +103,7 @@ def beside_operator(ctx: Context) -> Entry:
 
 
 def saved(ctx: Context) -> Entry:
-    """A chart cluster's snapshot is saved and verified, but not without consent to HTTP or during a run."""
+    """A chart cluster's snapshot is saved and verified, but not directly over HTTP or during a run."""
     cluster = pending(ctx)
     cluster.place_leader(1)
     file = ctx.workdir / "prod.snap"
@@ -112,19 +112,19 @@ def saved(ctx: Context) -> Entry:
     def save(*flags: str) -> Baoctl:
         return Baoctl(ctx, "snapshot", "save", name, file, *namespace, *flags, environment=token(cluster))
 
-    save().finish(expect=2)
+    save("--connect", "direct").finish(expect=2)
     check(not file.exists(), "a refused command left a file")
-    first = save("--allow-plain-http").finish()
+    first = save().finish()
     check(not (wrong := whole(file, first.result["snapshot"])), f"the snapshot: {wrong}")
     verified = Baoctl(ctx, "snapshot", "verify", file).finish().result["snapshot"]
     check(not (wrong := whole(file, verified)), f"the verification: {wrong}")
     cluster.admin("POST", "kv/data/later", {"data": _SECRET})
-    second = save("--allow-plain-http", "--force").finish()
+    second = save("--force").finish()
     check(second.result["snapshot"]["index"] > verified["index"], "the file was not replaced")
 
     run = run_on(ctx, cluster, "upgrade", "rolling", "--yes")
     run.until(on("podDone"))
-    save("--allow-plain-http", "--force").finish(expect=9)
+    save("--force").finish(expect=9)
     check(not whole(file, second.result["snapshot"]), "a refused command changed the file")
     run.finish()
     return entry(cluster.shape.version, FROM, [first, second, run])
