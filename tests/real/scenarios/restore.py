@@ -43,9 +43,7 @@ def way_back(ctx: Context) -> Entry:
     with reading(ctx, cluster) as reader:
         reader.administer(blocks("rolling", "With the operator")[0])
         with writing(ctx, cluster) as beside:
-            reader.run(
-                f"baoctl upgrade rolling -n vault --to {TO} --accept-one-way --snapshot prod.snap --yes"
-            )
+            reader.run(f"baoctl upgrade rolling -n vault --to {TO} --accept-one-way --snapshot prod.snap --yes")
             check_version(cluster, TO)
         cluster.admin("POST", "kv/data/kept", {"data": {"text": "written after the upgrade"}})
         refusal = reader.run("baoctl upgrade rollback -n vault", expect=3)
