@@ -314,6 +314,18 @@ impl Cluster {
         }
     }
 
+    /// Limits the user to the Role that `baoctl rbac` prints by default.
+    pub(super) fn bind_rolling_role(&mut self) {
+        use crate::{commands::rbac, model::rights::Purpose::Rolling};
+        let grants = rbac::for_cluster(&self.discovered(), Rolling, &rbac::Account::default(), &[]);
+        for role in grants.roles {
+            self.world
+                .lock()
+                .kubernetes
+                .bind_role(crate::commands::rehearse::process::USER, role);
+        }
+    }
+
     /// Runs `baoctl pause`. Returns `None` if it was killed.
     pub(super) fn request_pause(&mut self) -> Option<UpgradeResult> {
         let cli =

@@ -39,16 +39,7 @@ fn the_maintenance_permission_is_used_only_under_the_admission_lock() {
     on_a_thread(|| {
         for (lock, is_used) in [("", false), ("lock: since0.6", true)] {
             let mut cluster = cluster(&format!("operator: '0.7', {lock}"));
-            for role in for_cluster(
-                &cluster.discovered(),
-                Purpose::Rolling,
-                &Account::default(),
-                &[],
-            )
-            .roles
-            {
-                cluster.world.lock().kubernetes.bind_role(USER, role);
-            }
+            cluster.bind_rolling_role();
             assert_eq!(cluster.plan(UPGRADE).uses_maintenance, is_used);
             cluster.ends(UPGRADE, DONE);
             cluster.assert_at_rest("2.6.2");

@@ -6,10 +6,6 @@ use serde_json::{Value, json};
 
 use super::{BLUE_GREEN, Cluster, NEW, OLD, RESOURCE, ROLLING, cluster, image};
 use crate::{
-    commands::rbac::{Account, for_cluster},
-    model::rights::Purpose,
-};
-use crate::{
     commands::rehearse::{
         process::USER,
         tests::{
@@ -203,16 +199,7 @@ fn preflight_lists_the_steps_if_git_still_holds_the_old_version() {
 /// A cluster under the admission lock, whose user has only the Role that the examples grant.
 fn with_printed_role(fault: Option<&str>) -> Cluster {
     let mut cluster = cluster("operator: since0.4, lock: since0.4", fault);
-    for role in for_cluster(
-        &cluster.discovered(),
-        Purpose::Rolling,
-        &Account::default(),
-        &[],
-    )
-    .roles
-    {
-        cluster.world.lock().kubernetes.bind_role(USER, role);
-    }
+    cluster.bind_rolling_role();
     cluster
 }
 
