@@ -7,12 +7,17 @@ use crate::{
     bao::Transport,
     decide::{
         assessment::operator_failing,
-        operator::acceptance::{Acceptance, PATIENCE, judge},
+        operator::{
+            acceptance::{Acceptance, PATIENCE, judge},
+            reconciliation::last_error,
+        },
     },
-    engine::{self, Stop},
+    engine,
+    engine::Stop,
     error::Error,
     model::{
-        advice::command::Command, cluster::ControllerError, exit_code::ExitCode, platform::Platform,
+        advice::command::Command, exit_code::ExitCode, operator::status::ControllerError,
+        platform::Platform,
     },
     ports::{Clock, Freshness},
 };
@@ -40,7 +45,7 @@ pub(super) async fn await_operator<T: Transport, C: Clock + Clone + 'static>(
         let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
         let cluster = observed.cluster.known();
         generation = generation.or(cluster.map(|it| it.generation));
-        let reported = cluster.and_then(|it| it.status.workload_error.as_ref());
+        let reported = cluster.and_then(last_error);
         if known
             .zip(reported)
             .is_some_and(|(old, new)| old.reason == new.reason)

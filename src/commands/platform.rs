@@ -1,16 +1,13 @@
 //! What the commands do differently on each platform: the operator or the Helm chart. Shared code
 //! reads these tables instead of testing the platform.
 
-use crate::{
-    decide::observed::operator_idle,
-    model::{
-        cluster::Cluster,
-        fleet::FleetStrategy,
-        platform::{ApiGroup, Platform},
-        rights::ClusterKind,
-        run::run_kind::RunKind,
-        version::Version,
-    },
+use crate::model::{
+    cluster::Cluster,
+    fleet::FleetStrategy,
+    platform::{ApiGroup, Platform},
+    rights::ClusterKind,
+    run::run_kind::RunKind,
+    version::Version,
 };
 
 #[derive(Debug)]
@@ -74,26 +71,25 @@ pub(crate) struct Pause {
 
 pub(crate) const OPERATOR: &Conventions = &Conventions {
     kind: ClusterKind::OpenBaoCluster,
-    api_groups: |cluster| vec![cluster.operator.group],
+    api_groups: |cluster| Vec::from_iter(cluster.api_group()),
     declared_version: |cluster| cluster.spec.version.parse().ok(),
     has_own_listeners: false,
     certificate_file: |cluster| {
         cluster
-            .spec
-            .acme_domain
+            .acme_domain()
             .is_none()
             .then_some("/etc/bao/tls/tls.crt")
     },
     ca: CaLookup::OperatorSecret,
     login: LoginDefaults {
-        role: |cluster| Some(&cluster.spec.jwt_role),
+        role: Cluster::login_role,
         jwt: DefaultJwt::UpgradeAccount,
         mount: None,
         uses_api_audience: false,
     },
     pause: Pause {
-        is_in_effect: |cluster| cluster.spec.paused == Some(true),
-        is_acknowledged: operator_idle::acknowledged,
+        is_in_effect: Cluster::is_paused,
+        is_acknowledged: Cluster::has_acknowledged_pause,
         during_run: "paused: a running upgrade stops at its next safe point, and the operator \
                      stays paused until you resume. Do not edit spec.paused to end the pause",
         without_run: "paused: the operator does not reconcile the cluster until you end the pause",
@@ -126,7 +122,7 @@ pub(crate) const CHART: &Conventions = &Conventions {
 };
 
 impl Conventions {
-    pub(crate) const fn of(cluster: &Cluster) -> &'static Self {
+    pub(crate) fn of(cluster: &Cluster) -> &'static Self {
         Self::on(cluster.platform())
     }
 
@@ -142,7 +138,7 @@ impl Conventions {
 /// spec.
 pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
     let run = cluster.run.known().and_then(Option::as_ref);
-    if run.map_or(cluster.spec.blue_green, |run| {
+    if run.map_or(cluster.uses_blue_green(), |run| {
         run.kind() == RunKind::BlueGreen
     }) {
         FleetStrategy::BlueGreen

@@ -24,6 +24,7 @@ use crate::{
         exit_code::ExitCode,
         kubernetes::chart_hold::ChartHold,
         names::{ClusterRef, Pool, is_name},
+        operator::OperatorCluster,
         platform::ApiGroup,
         rights::{
             ClusterKind, Grants, LockAccess, Purpose, ReferenceKind, ReplaceableStorage, Subject,
@@ -105,7 +106,10 @@ pub(super) async fn run(
                 .map_or(ApiGroup::ALL.to_vec(), |it| vec![it]);
             let mut grants = account.grants(purpose, kind, &reference, &groups, &arguments.subject);
             if account.writes_server_role(purpose) {
-                grants.allow_server_role(&Cluster::default_server_account(&reference), &groups);
+                grants.allow_server_role(
+                    &OperatorCluster::default_server_account(&reference),
+                    &groups,
+                );
             }
             grants
         };
@@ -269,17 +273,20 @@ pub(super) fn for_cluster(
     };
     let groups = (conventions.api_groups)(cluster);
     let mut grants = account.grants(purpose, kind, &cluster.reference, &groups, subjects);
-    if cluster.status.blue_revision().is_some() {
+    if cluster.blue_revision().is_some() {
         grants.allow_config_map(&cluster.config_map());
     }
-    if cluster.operator.names_pods_in_role() && account.writes_server_role(purpose) {
-        grants.allow_server_role(&cluster.server_account(), &groups);
+    let Some(operator) = cluster.operator() else {
+        return grants;
+    };
+    if operator.profile.names_pods_in_role() && account.writes_server_role(purpose) {
+        grants.allow_server_role(&operator.server_account(&cluster.reference), &groups);
     }
-    if cluster.operator.authorizes_references() && purpose.writes() {
+    if operator.profile.authorizes_references() && purpose.writes() {
         grants.allow_references(
             &cluster.reference,
-            cluster.operator.group,
-            &cluster.spec.references,
+            operator.profile.group,
+            &operator.spec.references,
         );
     }
     grants
@@ -478,10 +485,13 @@ async fn storage(
 
 /// Warns if the Role can read Secrets, which is far more access than an upgrade needs.
 pub(super) fn announce_secrets(screen: Screen, cluster: &Cluster) {
-    let references = cluster.spec.references.iter();
+    let Some(operator) = cluster.operator() else {
+        return;
+    };
+    let references = operator.spec.references.iter();
     let secrets = references.filter(|it| it.kind == ReferenceKind::ReadSecret);
     let secrets: Vec<&str> = secrets.map(|it| it.name.as_str()).collect();
-    if !secrets.is_empty() && cluster.operator.authorizes_references() {
+    if !secrets.is_empty() && operator.profile.authorizes_references() {
         let _ = screen.announce(&format!(
             "this Role can read the Secrets {}. baoctl does not read them, but from operator 0.3 \
              an admission policy requires it for any update of the OpenBaoCluster",

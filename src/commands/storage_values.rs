@@ -48,7 +48,7 @@ pub(super) async fn write(
         .workload(&cluster, Pool::Voters, Freshness::Fresh)
         .await?
     {
-        Some(set) if cluster.platform().has_user_template() => {
+        Some(set) if cluster.has_user_template() => {
             kube.servers(&cluster, &set, Inspection::Objects).await?
         }
         _ => Vec::new(),

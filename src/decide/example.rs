@@ -13,11 +13,14 @@ use super::{
     world::World,
 };
 use crate::model::{
-    cluster::{Cluster, OperationLock, UpgradeStatus},
+    chart::Chart,
+    cluster::{Cluster, Manager},
     fact::Fact,
     kubernetes::workload::{Pod, UpdateStrategy, Workload},
     names::{PodName, ResourceVersion},
     observation::Observation,
+    operation_lock::OperationLock,
+    operator::{OperatorCluster, status::UpgradeStatus},
     run::{
         intent::{DriverChange, Order},
         record::RunRecord,
@@ -161,17 +164,17 @@ impl Example {
         let run = example.run.clone();
         {
             let cluster = example.cluster();
-            cluster.spec.paused = Some(true);
+            cluster.operated().spec.paused = Some(true);
             cluster.spec.version = "2.7.2".to_owned();
             cluster.spec.image = Some(image("2.7.2"));
             cluster.run = Fact::Known(Some(run.clone()));
-            cluster.status.operation_lock = Some(OperationLock {
+            cluster.operated().status.operation_lock = Some(OperationLock {
                 operation: "Upgrade".to_owned(),
                 holder: run.holder(),
                 message: None,
                 renewed_at: None,
             });
-            cluster.status.upgrade = Some(UpgradeStatus {
+            cluster.operated().status.upgrade = Some(UpgradeStatus {
                 target_version: "2.7.2".to_owned(),
                 from_version: version.to_owned(),
                 started_at: Some(start()),
@@ -262,6 +265,17 @@ impl Example {
     }
 
     /// Mutable access to the OpenBaoCluster.
+    pub(super) fn chart(&mut self) -> &mut Chart {
+        let Manager::Chart(chart) = &mut self.cluster().manager else {
+            panic!("a chart cluster")
+        };
+        chart
+    }
+
+    pub(super) fn operator(&mut self) -> &mut OperatorCluster {
+        self.cluster().operated()
+    }
+
     pub(super) fn cluster(&mut self) -> &mut Cluster {
         let Fact::Known(cluster) = &mut self.observed.cluster else {
             panic!("a cluster")
@@ -349,5 +363,12 @@ impl Example {
         if let Some(Decision::Act(action)) = due {
             self.history.acted(&action, self.now);
         }
+    }
+}
+
+impl Cluster {
+    /// The operator's parts of an example.
+    pub(super) fn operated(&mut self) -> &mut OperatorCluster {
+        self.operator_mut().expect("an OpenBaoCluster")
     }
 }

@@ -4,17 +4,25 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 
+use super::{
+    example::{Example, image, start},
+    run_choice::Beginning,
+};
 use crate::model::{
     blue_green::{
         blue_green_run::{BlueGreenRun, Until},
         revision::Revision,
-        status::BlueGreenSpec,
     },
-    cluster::{Cluster, ClusterSpec, ClusterStatus, Condition, OwnershipMarks},
+    cluster::{Cluster, ClusterSpec, Manager},
     fact::Fact,
     kubernetes::workload::{ContainerState, Labels, Pod},
     names::{ClusterRef, PodName, PodRef, ResourceVersion},
     observation::Observation,
+    operator::{
+        OperatorCluster,
+        spec::OperatorSpec,
+        status::{Condition, OperatorStatus},
+    },
     run::record::PinnedTarget,
     server::{
         certificate::ServerCertificate,
@@ -23,11 +31,6 @@ use crate::model::{
     },
     survey::Survey,
     version::Version,
-};
-
-use super::{
-    example::{Example, image, start},
-    run_choice::Beginning,
 };
 
 /// A server certificate that is valid for every pod until `expires`.
@@ -135,51 +138,38 @@ pub(super) fn cluster(version: &str, replicas: u32) -> Cluster {
         uid: "cr-uid".to_owned(),
         resource_version: ResourceVersion("1".to_owned()),
         generation: 1,
-        deleting: false,
         created: None,
         spec: ClusterSpec {
             version: version.to_owned(),
             image: Some(image(version)),
             replicas,
-            paused: None,
-            profile: Some("Development".to_owned()),
-            plain_http: false,
-            acme_domain: None,
-            proxy_protocol: None,
-            blue_green: false,
-            blue_green_spec: BlueGreenSpec::default(),
-            pre_upgrade_snapshot: false,
-            backup_schedule: None,
-            executor_image: None,
-            jwt_role: "openbao-operator-upgrade".to_owned(),
-            role_bindings: Vec::new(),
-            unseal: "static".to_owned(),
-            read_replicas: 0,
-            verifies_images: false,
-            job_image_policy: None,
-            references: Vec::new(),
+            ..ClusterSpec::default()
         },
-        status: ClusterStatus {
-            phase: Some("Running".to_owned()),
-            initialized: true,
-            current_version: Some(version.to_owned()),
-            conditions: vec![Condition {
-                kind: "Available".to_owned(),
-                status: "True".to_owned(),
-                reason: "AllReplicasReady".to_owned(),
-                message: "All 3 replicas are ready".to_owned(),
-                observed_generation: Some(1),
-            }],
-            ..ClusterStatus::default()
-        },
+        current_version: Some(version.to_owned()),
         run: Fact::Known(None),
         pause_requested: None,
-        ownership_marks: OwnershipMarks::default(),
-        chart: None,
-        operator: crate::model::platform::OperatorProfile::default(),
-        version_owners: Vec::new(),
-        unpaused_by: None,
-        foreign_managers: Vec::new(),
+        manager: Manager::Operator(Box::new(OperatorCluster {
+            spec: OperatorSpec {
+                profile: Some("Development".to_owned()),
+                jwt_role: "openbao-operator-upgrade".to_owned(),
+                unseal: "static".to_owned(),
+                ..OperatorSpec::default()
+            },
+            status: OperatorStatus {
+                phase: Some("Running".to_owned()),
+                initialized: true,
+
+                conditions: vec![Condition {
+                    kind: "Available".to_owned(),
+                    status: "True".to_owned(),
+                    reason: "AllReplicasReady".to_owned(),
+                    message: "All 3 replicas are ready".to_owned(),
+                    observed_generation: Some(1),
+                }],
+                ..OperatorStatus::default()
+            },
+            ..OperatorCluster::default()
+        })),
     }
 }
 

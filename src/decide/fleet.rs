@@ -321,7 +321,7 @@ mod tests {
     #[test]
     fn the_version_to_upgrade_from_is_the_one_that_servers_report() {
         let mut example = Example::three("2.6.1");
-        example.cluster().status.current_version = Some("2.7.2".to_owned());
+        example.cluster().current_version = Some("2.7.2".to_owned());
         let reported = Version::new(2, 6, 1);
         for silent in 0..3 {
             assert_eq!(from_version(&example.observed), Some(&reported));

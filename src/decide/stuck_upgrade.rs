@@ -19,6 +19,7 @@ use crate::{
         fact::Fact,
         kubernetes::workload::{Pod, UpdateStrategy},
         observation::Observation,
+        operator::OperatorCluster,
         run::{record::RunRecord, run_kind::RunKind, way_back::WayBack},
     },
 };
@@ -118,7 +119,7 @@ pub(crate) fn way_back(observed: &Observation) -> Option<WayBack> {
 }
 
 fn way_back_of(run: &RunRecord, cluster: &Cluster, observed: &Observation) -> WayBack {
-    let mut colours = run.blue_green.iter().zip(&cluster.status.blue_green);
+    let mut colours = run.blue_green.iter().zip(cluster.blue_green());
     if irreversible::shut_by(&run.from, run, observed).is_some()
         || colours.any(|(colours, status)| status.removes_blue(&colours.green))
     {
@@ -166,7 +167,7 @@ fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
 /// upgrade has only its final cleanup left.
 fn is_renamed(run: &RunRecord, cluster: &Cluster) -> bool {
     let green = run.blue_green.as_ref().map(|colours| &colours.green);
-    green.is_some() && green == cluster.status.blue_revision()
+    green.is_some() && green == cluster.blue_revision()
 }
 
 /// The command that continues the run in its present direction.
@@ -224,7 +225,7 @@ fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
         return vec![resume];
     }
     let colours = run.blue_green.as_ref();
-    let status = cluster.status.blue_green.clone().unwrap_or_default();
+    let status = cluster.blue_green().cloned().unwrap_or_default();
     let way_back = way_back_of(run, cluster, observed);
     let can_roll_back = way_back != WayBack::Impossible;
     let may_have_led = colours.is_none() && way_back == WayBack::Unknown;
@@ -302,7 +303,7 @@ fn has_discarded_green(run: &RunRecord, observed: &Observation) -> bool {
         return false;
     };
     let parts = observed.colour_parts.known().and_then(Option::as_ref);
-    let status = cluster.status.blue_green.as_ref();
+    let status = cluster.blue_green();
     let names = colours
         .green
         .pods(&cluster.reference.name, run.target.replicas);
@@ -336,7 +337,8 @@ fn failing_pods(assessment: &Assessment) -> impl Iterator<Item = String> {
 fn snapshot_flag(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<String> {
     let cluster = beginning.cluster;
     let is_required = irreversible::is_ahead(run, beginning.observed)
-        || cluster.spec.pre_upgrade_snapshot && cluster.run == Fact::Known(None);
+        || (cluster.operator()).is_some_and(|it| it.spec.pre_upgrade_snapshot)
+            && cluster.run == Fact::Known(None);
     let is_settled = run.snapshot.is_some()
         || run.snapshot_wanted.is_some()
         || run.waivers.contains(&Waiver::AllowNoSnapshot);
@@ -366,16 +368,9 @@ fn missing_green(run: &RunRecord, beginning: &Beginning<'_>) -> Option<String> {
              back up",
             set.replicas, run.target.replicas
         )),
-        None if cluster
-            .status
-            .blue_green
-            .as_ref()?
-            .has_deployed(&colours.green) =>
-        {
-            Some(format!(
-                "the green StatefulSet {name} was deleted; resuming creates it again"
-            ))
-        }
+        None if cluster.blue_green()?.has_deployed(&colours.green) => Some(format!(
+            "the green StatefulSet {name} was deleted; resuming creates it again"
+        )),
         _ => None,
     }
 }
@@ -383,9 +378,11 @@ fn missing_green(run: &RunRecord, beginning: &Beginning<'_>) -> Option<String> {
 /// The reasons why the operator is not making progress, as the OpenBaoCluster's spec and status
 /// show them.
 fn operator_problems(cluster: &Cluster, stage: Stage) -> Vec<String> {
-    let status = &cluster.status;
+    let Some(OperatorCluster { spec, status, .. }) = cluster.operator() else {
+        return Vec::new();
+    };
     let mut problems = Vec::new();
-    if cluster.spec.paused == Some(true) {
+    if cluster.is_paused() {
         problems.push(match stage {
             Stage::Declared => "the spec declares an upgrade, and the operator is paused",
             Stage::Started => "the operator is paused (spec.paused is true)",
@@ -398,7 +395,7 @@ fn operator_problems(cluster: &Cluster, stage: Stage) -> Vec<String> {
     }
     let colours = status.blue_green.as_ref().filter(|it| !it.is_idle());
     let is_syncing = colours.is_some_and(|it| it.phase == Some(BlueGreenPhase::Syncing));
-    if is_syncing && !cluster.spec.blue_green_spec.auto_promote {
+    if is_syncing && !spec.blue_green_spec.auto_promote {
         problems.push("the operator waits because spec.upgrade.blueGreen.autoPromote is false");
     }
     let upgrade = status.upgrade.as_ref();

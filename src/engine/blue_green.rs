@@ -1,5 +1,6 @@
 //! Reads the blue/green resources for an observation.
 
+use super::{Kube, Ports};
 use crate::{
     engine::WithDeadlines,
     model::{
@@ -13,8 +14,6 @@ use crate::{
     },
     ports::{BaoNodes, Clock, Colours, Freshness, PortError, Workloads},
 };
-
-use super::{Kube, Ports};
 
 /// During a blue/green upgrade, reads the StatefulSet that the status does not name as blue. That
 /// is green's until the status lists green's revision as the current (blue) one, and the old blue's
@@ -33,7 +32,7 @@ pub(super) async fn of_run<K: Kube, B: BaoNodes, C: Clock>(
     };
     let blue = &blue;
     let green = &green;
-    let other = if cluster.status.blue_revision() == Some(green) {
+    let other = if cluster.blue_revision() == Some(green) {
         blue
     } else {
         green
@@ -59,7 +58,7 @@ pub(super) async fn voters<K: Kube, C: Clock>(
     freshness: Freshness,
 ) -> Result<Option<Workload>, PortError> {
     let named = kube.workload(cluster, Pool::Voters, freshness).await?;
-    let status = cluster.status.blue_green.as_ref();
+    let status = cluster.blue_green();
     let cleanup = status.filter(|status| status.phase == Some(BlueGreenPhase::Cleanup));
     let recorded = || Some(cluster.blue_green_revisions()?.1);
     match cleanup.and_then(|status| status.green_revision.clone().or_else(recorded)) {
@@ -74,7 +73,7 @@ pub(super) async fn hook<K: Kube, B: BaoNodes, C: Clock>(
     cluster: &Cluster,
     has_run: bool,
 ) -> Result<Option<HookJob>, PortError> {
-    if !has_run || cluster.spec.blue_green_spec.pre_promotion_hook.is_none() {
+    if !has_run || cluster.pre_promotion_hook().is_none() {
         return Ok(None);
     }
     ports.kube.hook_job(cluster).await
@@ -136,7 +135,7 @@ pub(super) async fn named<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     mut cluster: Cluster,
 ) -> Cluster {
-    if !cluster.spec.blue_green || cluster.status.blue_revision().is_some() {
+    if !cluster.uses_blue_green() || cluster.blue_revision().is_some() {
         return cluster;
     }
     let run = cluster.run.known().and_then(Option::as_ref);
@@ -148,8 +147,10 @@ pub(super) async fn named<K: Kube, B: BaoNodes, C: Clock>(
             _ => None,
         },
     };
-    if blue.is_some() {
-        cluster
+    if blue.is_some()
+        && let Some(operator) = cluster.operator_mut()
+    {
+        operator
             .status
             .blue_green
             .get_or_insert_default()

@@ -111,7 +111,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
         Err(error) => return blind(clock, error.into()),
     };
     // A chart cluster was just read from its StatefulSet and pods, and those reads update the caches.
-    let freshness = if cluster.chart.is_some() {
+    let freshness = if cluster.chart().is_some() {
         Freshness::Watched
     } else {
         freshness

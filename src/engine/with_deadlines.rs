@@ -17,7 +17,7 @@ use crate::{
             server_role::ServerRole,
             status::{BlueGreenStatus, PromotionHook},
         },
-        cluster::{Cluster, UpgradingReason},
+        cluster::Cluster,
         config::server_config::{SealStatus, Server},
         explanation::Cause,
         fact::Fact,
@@ -33,6 +33,7 @@ use crate::{
             workload::{Pod, Workload},
         },
         names::{PodName, PodRef, Pool},
+        operator::status::UpgradingReason,
         run::{
             action::Hold,
             halt::Halt,

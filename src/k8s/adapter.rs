@@ -19,17 +19,19 @@ use crate::{
         chart::run_store::Notes,
         client::{
             watch::{Kinds, Watch, Watches, pause_with},
-            wire::{self, version_of},
+            wire,
+            wire::version_of,
         },
         operator::{by_name, cluster, schema::Schema},
         workload::cache::WorkloadCache,
     },
     model::{
         chart::Chart,
-        cluster::{Cluster, ImageFailurePolicy},
+        cluster::Cluster,
         kubernetes::{chart_hold::ChartHold, endpoint::Endpoints},
         names::ClusterRef,
-        platform::{ApiGroup, OperatorProfile, Platform},
+        operator::{profile::OperatorProfile, spec::ImageFailurePolicy},
+        platform::{ApiGroup, Platform},
     },
     ports::{Clock, Freshness, PortError, SendBy},
 };

@@ -12,8 +12,9 @@ use super::{
 };
 use crate::{
     model::{
-        cluster::{Cluster, UpgradingReason},
+        cluster::Cluster,
         fact::Fact,
+        operator::status::UpgradingReason,
         run::{halt::Halt, pause::PauseRequest, record::RunRecord},
         survey::Permission,
     },
@@ -53,7 +54,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let object = self.object_of(cluster).await?;
-        let owner = Plane::of_lock(&object, cluster.operator);
+        let owner = Plane::of_lock(&object, self.profile_of(&object));
         let mut plane = owner.read(&object);
         let held = object.data.pointer("/status/operationLock");
         status::lock(&mut plane, held, holder, message, self.clock.wall());

@@ -66,7 +66,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     async fn claim_uids(&self, cluster: &Cluster) -> Result<BTreeSet<String>, PortError> {
-        let Some(chart) = &cluster.chart else {
+        let Some(chart) = cluster.chart() else {
             return Ok(BTreeSet::new());
         };
         // Without a selector, this is the same request as that of an examination.

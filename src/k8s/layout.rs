@@ -6,9 +6,7 @@ use kube::{core::ApiResource, runtime::watcher};
 
 use super::{names, server_config::Generated};
 use crate::model::{
-    chart::Chart,
-    names::ClusterRef,
-    platform::{OperatorProfile, Platform},
+    chart::Chart, names::ClusterRef, operator::profile::OperatorProfile, platform::Platform,
 };
 
 /// The object that holds the run record and the pause request.

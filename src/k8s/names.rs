@@ -77,7 +77,7 @@ pub(super) fn labels(cluster: &ClusterRef) -> serde_json::Value {
 /// An owner reference to the OpenBaoCluster, for the objects that baoctl creates for it.
 pub(super) fn owner(cluster: &Cluster) -> serde_json::Value {
     serde_json::json!({
-        "apiVersion": cluster.operator.group.api_version(),
+        "apiVersion": cluster.api_group().unwrap_or_default().api_version(),
         "kind": "OpenBaoCluster",
         "name": cluster.reference.name,
         "uid": cluster.uid,

@@ -52,9 +52,8 @@ pub(crate) fn nested(path: &[String], values: &str) -> String {
     })
 }
 
-/// The details of a Helm chart cluster, which has no `OpenBaoCluster`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+/// The parts of a Helm chart cluster that an `OpenBaoCluster` lacks.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Chart {
     /// The label selector of its pods.
     pub selector: String,
@@ -63,8 +62,9 @@ pub struct Chart {
     /// The tool that manages the pod template, if it is known.
     pub owner: Option<TemplateOwner>,
     /// True if the pods and the template do not all agree on whether to use TLS.
-    #[serde(default)]
     pub mixed_tls: bool,
+    /// Whether baoctl holds the rollout with the partition.
+    pub is_held: bool,
 }
 
 impl Chart {

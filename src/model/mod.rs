@@ -20,6 +20,8 @@ pub mod kubernetes;
 pub(crate) mod log_cause;
 pub mod names;
 pub mod observation;
+pub mod operation_lock;
+pub mod operator;
 pub mod run;
 pub mod server;
 pub mod text;

@@ -58,9 +58,7 @@ pub struct Observation {
 impl Observation {
     /// The cluster, if the user's own tool writes its pod template and server configuration.
     pub(crate) fn user_managed(&self) -> Option<&Cluster> {
-        self.cluster
-            .known()
-            .filter(|it| it.platform().has_user_template())
+        self.cluster.known().filter(|it| it.has_user_template())
     }
 
     /// The record of the unfinished run, if there is one and it could be read.
@@ -97,7 +95,7 @@ impl Observation {
         self.other_colour().is_some()
             || cluster.is_some_and(|cluster| {
                 let name = green.statefulset(&cluster.reference.name);
-                cluster.status.blue_revision() == Some(green)
+                cluster.blue_revision() == Some(green)
                     || self.voters.known().is_some_and(|set| set.name == name)
             })
     }

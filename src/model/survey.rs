@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::operator::spec::ImageFailurePolicy;
 use crate::model::{
     check::finding::Finding,
-    cluster::ImageFailurePolicy,
     config::{audit_device::AuditDevice, pending_spec::PendingSpec, server_config::Server},
     evidence::{Evidence, unread},
     explanation::Explanation,

@@ -16,25 +16,23 @@ pub(crate) mod trial;
 mod verify;
 mod within;
 
+use std::{collections::BTreeMap, time::Duration};
+
 pub use blue_green::Colours;
 pub use clock::Clock;
 pub use error::{PortError, dry_run_of};
+use jiff::Timestamp;
 pub use nodes::BaoNodes;
-
 pub(crate) use probes::Probes;
 pub(crate) use replacements::Replacements;
 pub(crate) use send_by::SendBy;
+use tokio::io::{AsyncRead, AsyncWrite};
 pub(crate) use verify::{Execution, VerifyCommand};
 pub(crate) use within::within_each_answer;
 pub use within::{of_requests, within, within_or};
 
-use std::{collections::BTreeMap, time::Duration};
-
-use jiff::Timestamp;
-use tokio::io::{AsyncRead, AsyncWrite};
-
 use crate::model::{
-    cluster::{Cluster, UpgradingReason},
+    cluster::Cluster,
     config::server_config::Server,
     fact::Fact,
     kubernetes::{
@@ -47,6 +45,7 @@ use crate::model::{
         workload::{Pod, Workload},
     },
     names::{PodName, PodRef, Pool, ResourceVersion},
+    operator::status::UpgradingReason,
     run::{action::Hold, halt::Halt, pause::PauseRequest, record::RunRecord},
     survey::Permission,
 };

@@ -22,11 +22,11 @@ pub(super) fn describe(status: &UpgradeStatus) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::model::{
-        cluster::Condition, cluster_health::ClusterHealth, exit_code::ExitCode, names::PodName,
-    };
-
     use super::*;
+    use crate::model::{
+        cluster_health::ClusterHealth, exit_code::ExitCode, names::PodName,
+        operator::status::Condition,
+    };
 
     #[test]
     fn an_operator_status_that_contradicts_server_health_is_reported() {

@@ -47,7 +47,7 @@
   rule: |
     .is_some_and(|cluster| is_held_by(&self.run, cluster));
   wrong: |
-    .filter(|cluster| cluster.spec.paused == Some(true) || !bugs::has(Bug::LeavesUnpaused))
+    .filter(|cluster| cluster.is_paused() || !bugs::has(Bug::LeavesUnpaused))
     .is_some_and(|cluster| is_held_by(&self.run, cluster));
 
 - file: src/engine/upgrade/pass.rs
@@ -224,9 +224,9 @@
 
 - file: src/decide/operator/at_rest.rs
   rule: |
-    && (cluster.status.operation_lock.as_ref()).is_none_or(OperationLock::is_for_backup)
+    && (cluster.lock()).is_none_or(OperationLock::is_for_backup)
   wrong: |
-    && (cluster.status.operation_lock.iter().all(OperationLock::is_for_backup) || bugs::has(Bug::KeepsTheLock))
+    && (cluster.lock().is_none_or(OperationLock::is_for_backup) || bugs::has(Bug::KeepsTheLock))
 
 - file: src/decide/operator/at_rest.rs
   rule: |
@@ -391,7 +391,7 @@
     /// The pods whose servers report themselves as active, whether or not the others agree.
   wrong: |
     fn labelled<'a>(observed: &'a Observation, workload: &'a Workload) -> Option<Leader<'a>> {
-        let shown = observed.cluster.known()?.status.active_leader.as_deref()?;
+        let shown = observed.cluster.known()?.operator()?.status.active_leader.as_deref()?;
         let mut pods = workload.pods.iter();
         let pod = pods.find(|pod| pod.pod.name.as_str() == shown)?;
         let node = answers(observed, pod)?;

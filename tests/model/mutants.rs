@@ -68,7 +68,12 @@ impl Mutant {
                     && let Fact::Known(Some(run)) = &cluster.run
                 {
                     let holder = run.holder();
-                    if let Some(lock) = &mut cluster.status.operation_lock {
+                    if let Some(lock) = &mut cluster
+                        .operator_mut()
+                        .expect("an operator")
+                        .status
+                        .operation_lock
+                    {
                         lock.holder = holder;
                     }
                 }

@@ -15,15 +15,13 @@ use baoctl::{
         recent_commits::{Commit, Commits},
     },
     model::{
-        blue_green::status::BlueGreenSpec,
-        cluster::{
-            Cluster, ClusterSpec, ClusterStatus, Condition, OperationLock, OwnershipMarks,
-            UpgradeStatus,
-        },
+        cluster::{Cluster, ClusterSpec, Manager},
         fact::Fact,
         kubernetes::workload::{ContainerState, Pod as PodView, UpdateStrategy, Workload},
         names::{ClusterRef, PodName, PodRef, Pool, ResourceVersion},
         observation::Observation,
+        operation_lock::OperationLock,
+        operator::status::{Condition, UpgradeStatus},
         run::{
             intent::Order,
             record::{PinnedTarget, RunRecord},
@@ -243,7 +241,7 @@ impl Fixed {
     }
 
     fn fill_cluster(&self, cluster: &mut Cluster, cr: &Cr) {
-        cluster.spec.paused = Some(cr.paused);
+        cluster.operator_mut().expect("an operator").spec.paused = Some(cr.paused);
         cluster.spec.version = match cr.version {
             Declared::Old => self.old.to_string(),
             Declared::Target => self.new.to_string(),
@@ -251,8 +249,8 @@ impl Fixed {
         };
         cluster.spec.image = Some(image(self.version(cr.version == Declared::Target)));
         cluster.run = Fact::Known(cr.record.map(|newest| self.run(newest)));
-        let status = &mut cluster.status;
-        status.current_version = Some(self.version(cr.current_new).to_string());
+        cluster.current_version = Some(self.version(cr.current_new).to_string());
+        let status = &mut cluster.operator_mut().expect("an operator").status;
         status.upgrade = cr.upgrade.map(|(partition, mask)| UpgradeStatus {
             target_version: self.new.to_string(),
             from_version: self.old.to_string(),
@@ -548,39 +546,15 @@ pub(crate) fn cluster(replicas: u32) -> Cluster {
         uid: "cr".to_owned(),
         resource_version: ResourceVersion("0".to_owned()),
         generation: 1,
-        deleting: false,
         created: None,
         spec: ClusterSpec {
-            version: String::new(),
-            image: None,
             replicas,
-            paused: None,
-            profile: None,
-            blue_green: false,
-            blue_green_spec: BlueGreenSpec::default(),
-            pre_upgrade_snapshot: false,
-            backup_schedule: None,
-            executor_image: None,
-            plain_http: false,
-            acme_domain: None,
-            proxy_protocol: None,
-            jwt_role: String::new(),
-            role_bindings: Vec::new(),
-            unseal: String::new(),
-            read_replicas: 0,
-            verifies_images: false,
-            job_image_policy: None,
-            references: Vec::new(),
+            ..ClusterSpec::default()
         },
-        status: ClusterStatus::default(),
+        current_version: None,
         run: Fact::Known(None),
         pause_requested: None,
-        ownership_marks: OwnershipMarks::default(),
-        chart: None,
-        operator: baoctl::model::platform::OperatorProfile::default(),
-        version_owners: Vec::new(),
-        unpaused_by: None,
-        foreign_managers: Vec::new(),
+        manager: Manager::Operator(Box::default()),
     }
 }
 

@@ -72,7 +72,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
     /// Also returns whether the user has the maintenance permission.
     async fn test_lock(&self, cluster: &Cluster) -> (LockTest, Option<bool>) {
         let may_maintain = self.may(Permission {
-            group: cluster.operator.group.name().to_owned(),
+            group: cluster.api_group().unwrap_or_default().name().to_owned(),
             resource: "openbaoclusters".to_owned(),
             verb: "maintenance".to_owned(),
             name: Some(cluster.reference.name.clone()),

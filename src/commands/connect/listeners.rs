@@ -112,13 +112,13 @@ pub(super) async fn security(
         trust.accept_name(&name);
     }
     // This is the only name that the operator requires of an external certificate.
-    if cluster.platform().is_reconciled() {
+    if cluster.is_reconciled() {
         trust.accept_name(&names::operator_server_name(&cluster.reference));
     }
     let named = access.tls_server_name.clone();
     let security = Security::Tls {
         trust,
-        server_name: named.or_else(|| cluster.spec.acme_domain.clone()),
+        server_name: named.or_else(|| cluster.acme_domain().cloned()),
         identity: identity(access)?,
     };
     Ok((security, Some(source)))

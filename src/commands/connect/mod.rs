@@ -370,14 +370,13 @@ struct Listeners {
 impl Listeners {
     fn of(cluster: &Cluster) -> Self {
         let reference = &cluster.reference;
-        let chart = cluster.chart.as_ref();
-        let service = chart.map_or(&reference.name, |it| &it.headless_service);
+
         Self {
             names: ServerNames {
-                headless_service: service.clone(),
+                headless_service: cluster.headless_service().clone(),
                 namespace: reference.namespace.clone(),
             },
-            mixed_tls: chart.is_some_and(|it| it.mixed_tls),
+            mixed_tls: cluster.chart().is_some_and(|it| it.mixed_tls),
         }
     }
 }

@@ -17,8 +17,7 @@ use crate::{
     commands::{
         connect::session::{KubeSession, Session},
         output::{recording::Recording, suggestions::Suggestions},
-        platform::Conventions,
-        platform::strategy_of,
+        platform::{Conventions, strategy_of},
         request::Request,
         status,
         upgrade::{Invocation, execute},
@@ -131,7 +130,7 @@ impl<C: Connector> Operations<'_, C> {
             Document::UpgradePlan(plan) => Some(plan.plan.as_ref()?.from.clone()),
             _ => None,
         };
-        let declared = || cluster.status.current_version.as_ref()?.parse().ok();
+        let declared = || cluster.current_version.as_ref()?.parse().ok();
         Ok(Checked {
             from: from.or_else(planned).or_else(declared),
             found,
@@ -275,7 +274,7 @@ impl<C: Connector> Operations<'_, C> {
         let mut member = self.member.clone();
         if let Some(cluster) = cluster
             && cluster.run == Fact::Known(None)
-            && let Some(current) = &cluster.status.current_version
+            && let Some(current) = &cluster.current_version
             && versions::is(current, &self.shared.to)
         {
             let image = &mut member.entry.image;

@@ -134,14 +134,7 @@ async fn read_unlisted(
 /// The oldest version that a server reports, or else the one that the cluster declares.
 pub(super) fn running<E: Environment>(seen: &Seen<E>) -> Option<Version> {
     let reported = image_version::of_responding_voters(&seen.observed).min();
-    let recorded = || {
-        seen.cluster()
-            .status
-            .current_version
-            .as_deref()?
-            .parse()
-            .ok()
-    };
+    let recorded = || seen.cluster().current_version.as_deref()?.parse().ok();
     reported.cloned().or_else(recorded)
 }
 

@@ -101,7 +101,7 @@ pub(super) async fn run(
     }
     let is_idle_chart = async || {
         let cluster = kubernetes.cluster().await;
-        cluster.is_ok_and(|it| it.platform().has_user_template() && it.run == Fact::Known(None))
+        cluster.is_ok_and(|it| it.has_user_template() && it.run == Fact::Known(None))
     };
     // Any further step is about a template that has already changed, or about a missing hold.
     if screen.format == Format::Human
@@ -165,7 +165,7 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
             // itself, so during a run, take the original value from the run's record.
             paused_before: match &cluster.run {
                 Fact::Known(Some(run)) => run.paused_before,
-                _ => cluster.spec.paused,
+                _ => cluster.paused(),
             },
         };
         tries += 1;
@@ -205,7 +205,7 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
 }
 
 /// The message that describes the effect of a new pause.
-const fn paused(cluster: &Cluster) -> &'static str {
+fn paused(cluster: &Cluster) -> &'static str {
     let pause = &Conventions::of(cluster).pause;
     match cluster.run {
         Fact::Known(Some(_)) => pause.during_run,
@@ -238,7 +238,7 @@ pub(super) async fn end_lone_pause(
         return Ok(None);
     };
     let cluster = kubernetes.cluster_to_change().await?;
-    let may_take_over = cluster.status.upgrade.is_some() && !protocol::is_unknown(&cluster);
+    let may_take_over = cluster.rolling_upgrade().is_some() && !protocol::is_unknown(&cluster);
     if !matches!(cluster.run, Fact::Known(None)) || may_take_over {
         return Ok(None);
     }
@@ -290,7 +290,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             }
             Some(_) => {}
         }
-        if cluster.platform().is_reconciled() {
+        if cluster.is_reconciled() {
             let read = || kubernetes.kube.template_images();
             let templates = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
             refuse_to_unpause(&cluster, &templates)?;

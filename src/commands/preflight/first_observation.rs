@@ -47,7 +47,7 @@ impl FirstObservation {
         let unanswered = |it: &Observation| {
             it.voters
                 .unanswered()
-                .filter(|_| session.cluster.chart.is_some())
+                .filter(|_| session.cluster.has_user_template())
                 .cloned()
         };
         let observed = async {

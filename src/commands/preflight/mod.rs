@@ -37,19 +37,16 @@ use super::{
     snapshot,
     trial::{self, LeaderAccess, Planned},
 };
-use crate::decide::{
-    preflight::{Intent, TrialUse},
-    run_choice::next::restart_to_check,
-};
 use crate::{
     bao::Transport,
     cli::preflight::{FailOn, PreflightArgs, StrategyArg},
     decide::{
         assessment::assess,
         facts::storage_type,
-        preflight::{self, Restart, Subject, read_only::is_read_only},
+        preflight::{self, Intent, Restart, Subject, TrialUse, read_only::is_read_only},
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal,
+            next::restart_to_check,
             policy::Policy,
             unattended,
             work::{Aim, Purpose, Refused, Run, Work},
@@ -420,7 +417,7 @@ pub(super) async fn run_trial<T: Transport, C: Clock + Clone + 'static>(
 /// strategy comes from the cluster's unfinished run or spec.
 pub(super) fn goal(arguments: &PreflightArgs, cluster: &Cluster) -> Goal {
     // On a chart cluster, the image is part of the proposed template.
-    let image = if cluster.platform().has_user_template() {
+    let image = if cluster.has_user_template() {
         None
     } else {
         arguments.image.clone()

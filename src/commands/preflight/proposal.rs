@@ -125,10 +125,7 @@ impl Proposal {
         observed: &Observation,
     ) -> Result<Option<Self>, Error> {
         let cluster = observed.cluster.known();
-        match (
-            manifests,
-            cluster.filter(|it| it.platform().has_user_template()),
-        ) {
+        match (manifests, cluster.filter(|it| it.has_user_template())) {
             (Some(manifests), Some(cluster)) => {
                 let objects = manifests
                     .select(&cluster.reference)

@@ -22,7 +22,7 @@ pub(super) fn list(
     cluster: Cluster,
     data: &VersionData,
 ) -> Result<ExitCode, Error> {
-    let running = cluster.status.current_version.as_deref();
+    let running = cluster.current_version.as_deref();
     let running = running.unwrap_or(&cluster.spec.version);
     let from: Version = running.parse().map_err(|error| {
         Error::new(

@@ -1,8 +1,9 @@
 //! One simulated baoctl process. It runs the code of `upgrade` and `resume` against the simulated
 //! cluster.
 
-use futures::future::{Either, select};
 use std::{cell::RefCell, ffi::OsString, pin::pin, rc::Rc, sync::Arc};
+
+use futures::future::{Either, select};
 
 use super::{
     command_line::{Purpose, command_line, printed},
@@ -20,6 +21,7 @@ use crate::{
             session::{ConnectOptions, KubeSession, Session},
         },
         output::{show::Show, suggestions::Suggestions},
+        platform::{CaLookup, Conventions},
         request::Request,
         upgrade::{Invocation, execute},
     },
@@ -203,21 +205,21 @@ async fn open_session_with(
     Box::pin(kubernetes.prepare_for_lock(&found)).await;
     let source = if request.change.waivers.no_token {
         TokenSource::None
-    } else if found.chart.is_some() {
+    } else if let Some(role) = found.login_role() {
+        kubernetes.login(
+            &request.change.access.jwt_audience,
+            &request.change.access.auth_mount,
+            role,
+        )
+    } else {
         TokenSource::Given {
             token: GIVEN.into(),
             source: "BAO_TOKEN".to_owned(),
         }
-    } else {
-        kubernetes.login(
-            &request.change.access.jwt_audience,
-            &request.change.access.auth_mount,
-            &found.spec.jwt_role,
-        )
     };
     let way = ConnectOptions {
         forward: true,
-        ca_from_secret: found.chart.is_none(),
+        ca_from_secret: Conventions::of(&found).ca == CaLookup::OperatorSecret,
         is_simulated: true,
         step_down: StepDownVia::Direct,
     };

@@ -9,11 +9,8 @@ use crate::{
     engine,
     error::Error,
     model::{
-        exit_code::ExitCode,
-        image::repository,
-        names::Pool,
-        platform::{ApiGroup, OperatorGeneration},
-        run::intent::StepDownVia,
+        exit_code::ExitCode, image::repository, names::Pool, operator::profile::OperatorGeneration,
+        platform::ApiGroup, run::intent::StepDownVia,
     },
     ports::Freshness,
     sim::{
@@ -56,10 +53,11 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
     let cluster = &session.cluster;
     let image = voters.image.clone().unwrap_or_default();
     // On a chart cluster the pod template holds the target version, so use the running one.
-    let (strategy, version) = match (&cluster.chart, &cluster.status.current_version) {
+    let (strategy, version) = match (cluster.chart(), &cluster.current_version) {
         (Some(_), Some(running)) => (Strategy::Chart, running),
         _ => (Strategy::default(), &cluster.spec.version),
     };
+    let profile = cluster.operator().map_or_default(|it| it.profile);
     Ok(Shape {
         name: cluster.reference.name.clone(),
         namespace: cluster.reference.namespace.clone(),
@@ -74,7 +72,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
         replicas: voters.replicas,
         leader: leader.pod.ordinal,
         read_replicas: cluster.spec.read_replicas,
-        operator: match (cluster.operator.group, cluster.operator.generation) {
+        operator: match (profile.group, profile.generation) {
             (ApiGroup::KubeBao, _) => OperatorState::V0_7,
             (_, OperatorGeneration::RecordsTemplate | OperatorGeneration::GuardsTemplate) => {
                 OperatorState::V0_6

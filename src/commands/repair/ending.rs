@@ -5,9 +5,12 @@ use crate::{
     bao::RepairTransport,
     cli::typed::Typed,
     commands::acceptance,
-    decide::repair::{
-        View, after_cancellation, after_migration, after_success, check_same_source, continues,
-        rebind_roles, remaining_problems, report, restart_read_replicas, to_continue,
+    decide::{
+        operator::reconciliation::last_error,
+        repair::{
+            View, after_cancellation, after_migration, after_success, check_same_source, continues,
+            rebind_roles, remaining_problems, report, restart_read_replicas, to_continue,
+        },
     },
     engine::{Stop, repair::Failure},
     error::Error,
@@ -299,7 +302,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         // A cancellation promises no working cluster.
         if repair.goal != Goal::Cancel {
             let done = format!("the {} has finished", repair.goal.noun());
-            let known = self.session.cluster.status.workload_error.as_ref();
+            let known = last_error(&self.session.cluster);
             match Box::pin(acceptance::await_operator(self.session, stop, &done, known)).await {
                 Ok(warning) => result.warnings.extend(warning),
                 Err(error) => result = failed(&error),

@@ -14,14 +14,14 @@ pub(super) async fn why_stopped<C: Clock>(
     kubernetes: &KubeSession<C>,
     cluster: &Cluster,
 ) -> Option<String> {
-    if !cluster.platform().is_reconciled() {
+    if !cluster.is_reconciled() {
         return None;
     }
     let read = k8s::stopped_operator(&kubernetes.own);
     if let Ok(stopped) = within(&kubernetes.clock, kubernetes.request_timeout, read).await {
         return stopped.map(|it| format!("no operator runs: Deployment {it} has no Ready pod"));
     }
-    cluster.status.condition("Available")?;
+    cluster.operator()?.status.condition("Available")?;
     (!reconciliation::has_seen(cluster, cluster.generation)).then(|| {
         "the operator has not processed the latest change to the spec. If that lasts, check that \
          it runs"
@@ -31,7 +31,8 @@ pub(super) async fn why_stopped<C: Clock>(
 
 /// What a user could expect of the operator or of baoctl, and does not get.
 pub(super) fn notes(cluster: &Cluster) -> impl Iterator<Item = String> {
-    let skips_backups = cluster.spec.paused == Some(true) && cluster.spec.backup_schedule.is_some();
+    let skips_backups = cluster.is_paused()
+        && (cluster.operator()).is_some_and(|it| it.spec.backup_schedule.is_some());
     let backups =
         skips_backups.then(|| "the operator takes no backups while it is paused".to_owned());
     backups

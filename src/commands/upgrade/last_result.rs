@@ -23,6 +23,7 @@ use crate::{
         exit_code::ExitCode,
         kubernetes::runner::SEE_STATUS,
         names::ClusterRef,
+        platform::Platform,
         run::{
             halt::HaltReason,
             last_result::{LastResult, SYNC_AGAIN, StoredResult},
@@ -60,7 +61,7 @@ pub(super) async fn report(
     let may_be_in_chart = request.typed.is_portable()
         && kube
             .as_ref()
-            .is_none_or(|it| !it.platform().is_reconciled());
+            .is_none_or(|it| it.platform() == Platform::Chart);
     let mut failure =
         (ended.code != ExitCode::Ok).then(|| Failure::of(request, &ended, may_be_in_chart));
     if let Some(kube) = kube

@@ -258,10 +258,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         } else {
             None
         };
-        let to_change = cluster
-            .chart
-            .as_ref()
-            .and_then(|it| it.values_to_change(run));
+        let to_change = cluster.chart().and_then(|it| it.values_to_change(run));
         (to_change.into_iter())
             .chain(rendering::pending_rollout(
                 run,

@@ -18,6 +18,7 @@ use crate::{
     decide::{
         assessment::{Context, assess},
         facts::{pending::changed_key, storage_type},
+        operator::reconciliation::last_error,
         preflight::{TrialUse, idle::changed_again, missing_flags, without_change},
         run_choice::{Goal, later_commit, next::restart_to_check, unattended},
         trial,
@@ -80,8 +81,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         show: &mut Show,
     ) -> Result<(), Exit> {
         let waiver = Waiver::IgnoreCheck(CheckId::OperatorReconciled);
-        let known = (self.session.cluster.status.workload_error.as_ref())
-            .filter(|_| waivers.contains(&waiver));
+        let known = last_error(&self.session.cluster).filter(|_| waivers.contains(&waiver));
         let accepted = Box::pin(await_operator(self.session, &self.stop, done, known)).await;
         show.result.warnings.extend(accepted?);
         Ok(())
@@ -240,7 +240,7 @@ fn keeps_older_pods(observed: &Observation) -> bool {
     let is_blue_green = observed
         .cluster
         .known()
-        .is_some_and(|it| it.spec.blue_green);
+        .is_some_and(|it| it.uses_blue_green());
     is_blue_green
         && (observed.voters.known())
             .is_some_and(|it| !it.is_observed() || it.outdated().next().is_some())

@@ -27,7 +27,7 @@ fn missing_service(context: Context<'_>, logged: Option<&Membership>) -> Option<
     let Context { observed, evidence } = context;
     let cluster = observed.cluster.known()?;
     let services = evidence.services.known()?;
-    let name = (cluster.chart.as_ref()).map_or(&cluster.reference.name, |it| &it.headless_service);
+    let name = cluster.headless_service();
     let listed = observed
         .membership
         .known()
@@ -63,7 +63,7 @@ fn missing_service(context: Context<'_>, logged: Option<&Membership>) -> Option<
     let message = format!(
         "the headless Service {name} {fault}, so the others cannot reach a server that restarts"
     );
-    let restore = if cluster.platform().has_user_template() {
+    let restore = if cluster.has_user_template() {
         context.apply_values(
             "Restart no pod. To restore the Service, take the current values of the Helm release",
         )

@@ -8,16 +8,17 @@ use crate::{
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Problem, ProblemId},
-        cluster::{Cluster, ControllerError},
+        cluster::Cluster,
         fact::Fact,
         observation::Observation,
+        operator::status::ControllerError,
         version::Version,
     },
 };
 
 /// During a run, baoctl writes the status, and the operator's errors are outdated.
 pub(super) fn problems(observed: &Observation) -> Vec<Problem> {
-    let is_idle = |it: &&Cluster| it.platform().is_reconciled() && it.run == Fact::Known(None);
+    let is_idle = |it: &&Cluster| it.is_reconciled() && it.run == Fact::Known(None);
     let Some(cluster) = observed.cluster.known().filter(is_idle) else {
         return Vec::new();
     };
@@ -27,13 +28,13 @@ pub(super) fn problems(observed: &Observation) -> Vec<Problem> {
 }
 
 fn version_differs(cluster: &Cluster, observed: &Observation) -> Option<Problem> {
-    let recorded: Version = cluster.status.current_version.as_ref()?.parse().ok()?;
+    let recorded: Version = cluster.current_version.as_ref()?.parse().ok()?;
     let running = image_version::of_voters(observed)?;
     let is_upgrading = cluster.operator_upgrade().is_some() || cluster.is_locked_for_upgrade();
     (!is_upgrading && running.release() != recorded.release()).then(|| {
         let message = format!("the voters run {running}, but status.currentVersion is {recorded}");
         let is_declared = is(&cluster.spec.version, running);
-        let step = if is_declared && recorded < *running && !cluster.spec.blue_green {
+        let step = if is_declared && recorded < *running && !cluster.uses_blue_green() {
             let upgrade = Command::baoctl("upgrade rolling", &cluster.reference);
             NextStep::run("To correct the status without a restart", upgrade)
         } else {

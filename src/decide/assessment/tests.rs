@@ -19,6 +19,7 @@ use crate::{
     model::{
         advice::{evidence_line, next_step},
         chart::Chart,
+        cluster::Manager,
         evidence::TestRead,
         exit_code::ExitCode,
         explanation::Cause,
@@ -670,7 +671,8 @@ fn old_servers_of_a_chart_cluster_get_a_newer_image_and_new_pods() {
     let line = "[ERROR] core: post-unseal setup failed: failed to load response wrapping policy: \
                 check-and-set";
     let mut case = Case::healthy();
-    case.world.cluster().chart = Some(Chart {
+    case.world.cluster().manager = Manager::Chart(Chart {
+        is_held: false,
         selector: String::new(),
         headless_service: String::new(),
         owner: None,

@@ -50,9 +50,9 @@ impl<'a> Context<'a> {
         let recorded = run
             .iter()
             .flat_map(|it| it.newest_active.iter().chain(&it.abandoned).cloned());
-        let upgrade = cluster.status.upgrade.iter().map(|it| &it.from_version);
+        let upgrade = cluster.rolling_upgrade().into_iter().map(|it| it.from);
         let in_status = upgrade
-            .chain(&cluster.status.current_version)
+            .chain(cluster.current_version.as_deref())
             .filter_map(|it| it.parse().ok());
         let in_history = self
             .newer_image(old)
@@ -99,7 +99,7 @@ impl<'a> Context<'a> {
         Some(if observed.recorded_run().is_some() {
             // An unfinished run has its own advice.
             problem
-        } else if cluster.platform().has_user_template() {
+        } else if cluster.has_user_template() {
             let recreate = NextStep::run(
                 "Once the pod template has the newer version, recreate the old pods",
                 self.kubectl("delete pod").args(old.iter().copied()),
@@ -118,10 +118,7 @@ impl<'a> Context<'a> {
     /// The steps for one standby that is too old, while another server leads.
     pub(super) fn upgrade_standby(self, name: &PodName) -> Vec<NextStep> {
         let observed = self.observed;
-        let operated = observed
-            .cluster
-            .known()
-            .filter(|it| it.platform().is_reconciled());
+        let operated = observed.cluster.known().filter(|it| it.is_reconciled());
         let is_upgrading = observed.recorded_run().is_some()
             || operated
                 .is_some_and(|it| it.operator_upgrade().is_some() || it.is_locked_for_upgrade());

@@ -11,8 +11,8 @@ use crate::{
             hook::{HookJob, HookState},
         },
         check::{CheckId, waiver::Waiver},
-        cluster::ImageFailurePolicy,
         fact::Fact,
+        operator::spec::ImageFailurePolicy,
         run::{
             action::Action,
             blocker::Blocker,
@@ -100,7 +100,7 @@ fn needs_verification(world: &World<'_>) -> bool {
         .observed
         .cluster
         .known()
-        .and_then(|it| it.spec.job_image_policy);
+        .and_then(|it| it.operator()?.spec.job_image_policy);
     policy == Some(ImageFailurePolicy::Block)
         && !world
             .run

@@ -350,7 +350,7 @@ impl Halted<'_> {
             HaltReason::LeaderNotFirst => {
                 let seen = observed.cluster.known();
                 vec![
-                    if seen.is_some_and(|cluster| cluster.status.upgrade.is_some()) {
+                    if seen.is_some_and(|cluster| cluster.rolling_upgrade().is_some()) {
                         self.to_resume("To try again")
                     } else {
                         // The record was removed, so nothing is unfinished.
@@ -525,7 +525,7 @@ impl Halted<'_> {
     fn lock_lost(&self) -> Vec<NextStep> {
         let mut steps = vec![self.baoctl("To see who holds the lock", "status")];
         let seen = self.observed.cluster.known();
-        let lock = seen.and_then(|cluster| cluster.status.operation_lock.as_ref());
+        let lock = seen.and_then(|cluster| cluster.lock());
         let lock = lock.filter(|lock| !lock.is_baoctl() && lock.may_be_taken_over());
         let stored = seen.and_then(|cluster| cluster.run.known()?.as_ref());
         if self.halt.reason == HaltReason::LockLost && lock.is_some() {
@@ -662,10 +662,7 @@ impl Halted<'_> {
             && run.abandoned.is_none()
             && !is_unrecorded(observed);
         let is_denied = halt.reason == HaltReason::Denied && self.is_at_point_of_no_return();
-        let status = observed
-            .cluster
-            .known()
-            .and_then(|it| it.status.blue_green.as_ref());
+        let status = observed.cluster.known().and_then(|it| it.blue_green());
         let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some()
             || (run.blue_green.as_ref().zip(status))
                 .is_some_and(|(colours, status)| status.removes_blue(&colours.green));

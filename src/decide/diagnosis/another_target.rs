@@ -7,7 +7,6 @@ use crate::{
     },
     model::{
         advice::{command::Command, next_step::NextStep},
-        chart::TemplateOwner,
         cluster::Cluster,
         names::ClusterRef,
         observation::Observation,
@@ -133,11 +132,7 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
 
 /// Prefixes a step that undoes the run, if a GitOps tool would otherwise apply the target again.
 pub(crate) fn after_revert(step: NextStep, run: &RunRecord, cluster: Option<&Cluster>) -> NextStep {
-    let would_reapply = |it: &Cluster| {
-        !is(&it.spec.version, &run.from)
-            && (it.template_owner().is_some_and(TemplateOwner::reverts)
-                || !it.gitops_owners().is_empty())
-    };
+    let would_reapply = |it: &Cluster| !is(&it.spec.version, &run.from) && it.is_synced_from_git();
     if !cluster.is_some_and(would_reapply) {
         return step;
     }

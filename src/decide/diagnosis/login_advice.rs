@@ -42,8 +42,8 @@ pub(crate) fn create_account(failure: &LoginFailure, cluster: &Cluster) -> Optio
             ..
         }
     );
-    let operator = cluster.operator;
-    let needs_operator = operator.marks_owned_objects() && !operator.keeps_unmarked_objects();
+    let needs_operator = (cluster.operator())
+        .is_some_and(|it| it.profile.marks_owned_objects() && !it.profile.keeps_unmarked_objects());
     let preflight = Command::baoctl("preflight", &cluster.reference).arg("--trial");
     (is_missing && !protocol::is_unknown(cluster)).then(|| {
         NextStep::run(

@@ -78,7 +78,7 @@ pub(crate) fn scale_up_warning(observed: &Observation, inventory: &Inventory) ->
 pub(crate) fn scale(cluster: &Cluster, set: &Workload, replicas: u32) -> Command {
     let kubectl = |words| Command::kubectl(&cluster.reference.namespace, words).arg(&set.name);
     // Operator 0.7.1 denies `scale`, which earlier ones allow without `--as-operator`.
-    if cluster.operator.group == ApiGroup::KubeBao {
+    if cluster.api_group() == Some(ApiGroup::KubeBao) {
         kubectl("patch statefulset")
             .merge_patch(&serde_json::json!({ "spec": { "replicas": replicas } }))
     } else {
@@ -101,7 +101,7 @@ pub(crate) fn scale_back(
         .filter_map(|it| it.ordinal_in(&set.name))
         .max()?;
     let replicas = last.saturating_add(1);
-    let command = if cluster.platform().is_reconciled() && cluster.spec.replicas < replicas {
+    let command = if cluster.is_reconciled() && cluster.spec.replicas < replicas {
         Command::kubectl(&cluster.reference.namespace, "patch openbaocluster")
             .arg(&cluster.reference.name)
             .merge_patch(&serde_json::json!({ "spec": { "replicas": replicas } }))
@@ -110,12 +110,15 @@ pub(crate) fn scale_back(
     };
     let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
     // After `kubectl scale`, Helm 4 reports a conflict when the values change the replica count.
-    let values = cluster.chart.as_ref().map_or_else(String::new, |_| {
-        format!(
-            ", set server.ha.replicas to {replicas} in your Helm values and apply them. If they \
-             already have that number, run"
-        )
-    });
+    let values = cluster
+        .has_user_template()
+        .then(|| {
+            format!(
+                ", set server.ha.replicas to {replicas} in your Helm values and apply them. If \
+                 they already have that number, run"
+            )
+        })
+        .unwrap_or_default();
     let description = format!(
         "The StatefulSet was scaled down. To start {} again{values}",
         names.join(", ")

@@ -200,7 +200,7 @@ fn being_removed(observed: &Observation) -> Vec<PodName> {
         let run = cluster.run.known()?.as_ref()?;
         let (_, falling) = run.rising_and_falling()?;
         let green = &run.blue_green.as_ref()?.green;
-        let status = cluster.status.blue_green.as_ref();
+        let status = cluster.blue_green();
         let begun = if run.abandoned.is_some() {
             start_steps_done::is_declared(run, cluster)
         } else {
@@ -319,8 +319,7 @@ pub(crate) fn stalled(observed: &Observation) -> Option<&Pod> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::example::Example;
-    use crate::model::fact::Fact;
+    use crate::{decide::example::Example, model::fact::Fact};
 
     #[test]
     fn a_server_is_leader_if_it_claims_leadership_and_the_others_agree() {

@@ -17,7 +17,7 @@ pub(crate) fn seen(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) 
 /// Whether the run holds the operation lock.
 pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
     seen(observed, |cluster| {
-        let lock = cluster.status.operation_lock.as_ref();
+        let lock = cluster.lock();
         lock.is_some_and(|lock| lock.holder == run.holder())
     })
 }
@@ -65,11 +65,11 @@ pub(crate) fn is_declared(run: &RunRecord, cluster: &Cluster) -> bool {
 /// and the operator would then delete green (`docs/facts/operator.md` P33).
 #[must_use]
 pub fn is_untouched(run: &RunRecord, cluster: &Cluster) -> bool {
-    let has_colours = match &cluster.status.blue_green {
+    let has_colours = match cluster.blue_green() {
         Some(colours) => !colours.is_idle(),
         None => false,
     };
-    cluster.status.upgrade.is_none()
+    cluster.rolling_upgrade().is_none()
         && !has_colours
         && is(&cluster.spec.version, &run.from)
         && run.from != run.target.version
@@ -86,8 +86,8 @@ mod tests {
     #[test]
     fn a_cluster_in_the_promoting_phase_counts_as_changed_even_if_its_version_is_reverted() {
         let mut world = Example::three("2.6.2");
-        world.cluster().status.upgrade = None;
-        world.cluster().status.blue_green = None;
+        world.operator().status.upgrade = None;
+        world.operator().status.blue_green = None;
         "2.6.2".clone_into(&mut world.cluster().spec.version);
         let run = world.run.clone();
         assert!(is_untouched(&run, world.cluster()));
@@ -95,7 +95,7 @@ mod tests {
             phase: Some(BlueGreenPhase::Promoting),
             ..BlueGreenStatus::default()
         };
-        world.cluster().status.blue_green = Some(under_way);
+        world.operator().status.blue_green = Some(under_way);
         assert!(!is_untouched(&run, world.cluster()));
     }
 }

@@ -1,7 +1,7 @@
 //! Detects that the paused operator has stopped working, from its status condition and from changes
 //! to the resources that it manages.
 
-use crate::model::{cluster::Cluster, observation::Observation};
+use crate::model::observation::Observation;
 
 /// The values that must stay unchanged for the operator to count as idle: the resource versions of
 /// the OpenBaoCluster and the StatefulSets, and the active Jobs. Pods are excluded because they
@@ -18,20 +18,4 @@ pub(crate) fn fingerprint(observed: &Observation) -> Vec<String> {
         parts.extend(jobs.iter().cloned());
     }
     parts
-}
-
-/// Whether the operator has acknowledged the pause, by setting Available=Unknown with reason Paused
-/// for this generation (`docs/facts/operator.md` P19).
-#[must_use]
-pub fn acknowledged(cluster: &Cluster) -> bool {
-    cluster
-        .status
-        .condition("Available")
-        .is_some_and(|available| {
-            available.status == "Unknown"
-                && available.reason == "Paused"
-                && available
-                    .observed_generation
-                    .is_none_or(|seen| seen >= cluster.generation)
-        })
 }

@@ -30,7 +30,7 @@ impl RenderWindow {
     /// generation, it may be paused only because the unpause has not arrived yet.
     pub(crate) fn observe(&mut self, cluster: &Cluster) -> bool {
         self.generation = cluster.generation;
-        let is_paused = cluster.spec.paused == Some(true);
+        let is_paused = cluster.is_paused();
         let closes = |opened_at: &mut i64| is_paused && cluster.generation > *opened_at;
         self.opened_at.take_if(closes).is_some()
     }

@@ -15,7 +15,7 @@ impl Unpaused {
         let cluster = observed.cluster.known()?;
         let run = cluster.run.known()?.as_ref()?;
         run.is_unpaused(cluster).then(|| Self {
-            by: cluster.unpaused_by.clone(),
+            by: cluster.unpaused_by().map(str::to_owned),
         })
     }
 }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::reconciliation::{has_applied, has_seen, stopping_error, unpaused};
-use crate::model::{cluster::ControllerError, observation::Observation};
+use crate::model::{observation::Observation, operator::status::ControllerError};
 
 /// A running operator responds within a second (`docs/facts/operator.md` P19).
 pub(crate) const SILENCE: Duration = Duration::from_secs(10);

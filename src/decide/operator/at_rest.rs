@@ -9,10 +9,11 @@ use crate::{
         world::World,
     },
     model::{
-        cluster::{Cluster, OperationLock},
+        cluster::Cluster,
         image::repository,
         kubernetes::workload::{UpdateStrategy, Workload},
         names::Pool,
+        operation_lock::OperationLock,
         run::{
             action::{Action, Hold},
             blocker::Blocker,
@@ -34,10 +35,10 @@ pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
                 (Ok(a), Ok(b)) if a == b
             )
     };
-    cluster.status.current_version.as_deref().is_some_and(same)
+    cluster.current_version.as_deref().is_some_and(same)
         && same(&cluster.spec.version)
-        && cluster.status.upgrade.is_none()
-        && (cluster.status.operation_lock.as_ref()).is_none_or(OperationLock::is_for_backup)
+        && cluster.rolling_upgrade().is_none()
+        && (cluster.lock()).is_none_or(OperationLock::is_for_backup)
 }
 
 /// Whether the final status was written, judging by the cluster being idle on the run's target
@@ -51,9 +52,9 @@ pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
 /// Whether the spec requests the run's target, and the status has it as the current version with no
 /// upgrade in progress. This is so once any process has written the final status.
 pub(crate) fn is_completed(run: &RunRecord, cluster: &Cluster) -> bool {
-    let current = cluster.status.current_version.as_deref();
+    let current = cluster.current_version.as_deref();
     current.is_some_and(|current| is(current, &run.target.version))
-        && cluster.status.upgrade.is_none()
+        && cluster.rolling_upgrade().is_none()
         && asks_for_target(run, cluster)
 }
 
@@ -132,8 +133,10 @@ pub fn complete(world: &World<'_>) -> Decision {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::example::Example;
-    use crate::model::{cluster::UpgradeStatus, run::intent::Order};
+    use crate::{
+        decide::example::Example,
+        model::{operator::status::UpgradeStatus, run::intent::Order},
+    };
 
     #[test]
     fn a_cluster_is_idle_only_if_both_versions_match_and_no_operation_is_running() {
@@ -144,15 +147,15 @@ mod tests {
         };
         assert!(rests(|_| ()));
         assert!(!rests(|cluster| cluster.spec.version = "2.6.2".to_owned()));
-        assert!(!rests(|cluster| cluster.status.current_version = None));
+        assert!(!rests(|cluster| cluster.current_version = None));
         assert!(!rests(|cluster| {
-            cluster.status.current_version = Some("2.6.2".to_owned());
+            cluster.current_version = Some("2.6.2".to_owned());
         }));
         assert!(!rests(|cluster| {
-            cluster.status.upgrade = under_way();
+            cluster.operated().status.upgrade = under_way();
         }));
         assert!(!rests(|cluster| {
-            cluster.status.operation_lock = Some(OperationLock {
+            cluster.operated().status.operation_lock = Some(OperationLock {
                 operation: "Restore".to_owned(),
                 holder: "openbaorestore/prod".to_owned(),
                 message: None,
@@ -163,7 +166,7 @@ mod tests {
 
     fn under_way() -> Option<UpgradeStatus> {
         let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-        world.cluster().status.upgrade.take()
+        world.operator().status.upgrade.take()
     }
 
     #[test]
@@ -173,7 +176,7 @@ mod tests {
         let mut world = Example::three("2.7.2");
         let cluster = world.cluster();
         cluster.spec.version = "latest".to_owned();
-        cluster.status.current_version = Some("latest".to_owned());
+        cluster.current_version = Some("latest".to_owned());
         assert!(at_rest_with(cluster, "latest"));
         assert!(!at_rest_with(cluster, "newest"));
     }

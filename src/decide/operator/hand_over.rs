@@ -6,16 +6,14 @@
 
 use super::{published_progress::progress, rendering, rollout_hold::not_on_target};
 use crate::{
-    decide::{
-        Decision, facts::versions::is, observed::operator_idle::acknowledged,
-        safety::may_disrupt::disturbing, world::World,
-    },
+    decide::{Decision, facts::versions::is, safety::may_disrupt::disturbing, world::World},
     model::{
         cluster::Cluster,
         fact::Fact,
         kubernetes::workload::{Pod, UpdateStrategy},
         names::Pool,
         observation::Observation,
+        operator::status::upgrade_status,
         run::{
             action::{Action, Hold},
             blocker::Blocker,
@@ -33,13 +31,15 @@ pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
         Some("the operator might undo the phases of a blue/green upgrade that it did not start")
     } else if run.is_restart() {
         Some("the operator does not recognize a restart as unfinished work")
-    } else if !acknowledged(cluster) {
+    } else if !cluster.has_acknowledged_pause() {
         Some("no operator has acknowledged the pause, so nothing would continue the upgrade")
-    } else if !cluster.operator.finishes_rolling_upgrades() {
+    } else if !(cluster.operator()).is_some_and(|it| it.profile.finishes_rolling_upgrades()) {
         Some("this operator release gets stuck at the last pod of its own rolling upgrades")
     } else if rendering::is_refused(run, cluster) {
         Some("this operator release refuses to upgrade from before OpenBao 2.6 to 2.6 or later")
-    } else if cluster.operator.guards_template() && rendering::is_waived(run) {
+    } else if (cluster.operator()).is_some_and(|it| it.profile.guards_template())
+        && rendering::is_waived(run)
+    {
         Some(
             "this operator release continues an upgrade only with a pod template that it \
              rendered, but this run waived operator.template",
@@ -133,8 +133,8 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
         return Decision::wait(Blocker::NotObserved { pool: Pool::Voters });
     };
     let target = &world.run.target.version;
-    let is_written = cluster.status.operation_lock.is_none()
-        && cluster.status.upgrade.as_ref().is_some_and(|upgrade| {
+    let is_written = cluster.lock().is_none()
+        && upgrade_status(cluster).is_some_and(|upgrade| {
             is(&upgrade.target_version, target)
                 && upgrade.current_partition == current_partition
                 && upgrade.failure_reason.is_none()
@@ -151,7 +151,7 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
 
 /// Whether this is a hand-over and the run no longer holds the operation lock.
 pub(crate) fn is_done(world: &World<'_>, cluster: &Cluster) -> bool {
-    let lock = cluster.status.operation_lock.as_ref();
+    let lock = cluster.lock();
     world.driver_change == DriverChange::ToOperator
         && lock.is_none_or(|lock| lock.holder != world.run.holder())
 }

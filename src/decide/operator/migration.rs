@@ -6,7 +6,8 @@ use crate::model::{
     advice::{command::Command, next_step::NextStep},
     check::CheckId,
     cluster::Cluster,
-    platform::{Migration, Platform},
+    operator::profile::Migration,
+    platform::Platform,
 };
 
 /// The ID of the preflight check for an unfinished migration.

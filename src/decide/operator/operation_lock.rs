@@ -8,15 +8,15 @@ use crate::{
     decide::{
         Decision,
         facts::limits::{STILL_ACKNOWLEDGED, STILL_UNACKNOWLEDGED},
-        observed::operator_idle::acknowledged,
         safety::gates,
         world::World,
     },
     model::{
-        cluster::{Cluster, OperationLock},
+        cluster::Cluster,
         fact::Fact,
         kubernetes::workload::UpdateStrategy,
         names::Pool,
+        operation_lock::OperationLock,
         run::{
             action::{Action, Hold},
             blocker::Blocker,
@@ -61,9 +61,9 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
             None => Decision::Halt(record_removed()),
         });
     }
-    let paused = cluster.spec.paused == Some(true);
+    let paused = cluster.is_paused();
     // A running operator writes its lock back at each reconciliation, so pause it before taking that.
-    let held = cluster.status.operation_lock.as_ref();
+    let held = cluster.lock();
     let displaces_operator = held.is_some_and(OperationLock::is_for_backup)
         || world.driver_change.takes_over() && cluster.is_locked_for_upgrade();
     let pauses_first = displaces_operator && !paused && !world.history.begun;
@@ -161,7 +161,7 @@ fn unpaused(world: &World<'_>, paused: bool) -> Option<Decision> {
 
 fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let holder = world.run.holder();
-    match &cluster.status.operation_lock {
+    match cluster.lock() {
         Some(lock) if lock.holder == holder => None,
         Some(lock) => {
             // A lock that another baoctl process holds is safe to take. Only the holder of the
@@ -234,7 +234,7 @@ pub fn is_only_locked(run: &RunRecord, cluster: &Cluster) -> bool {
 }
 
 fn is_locked_by(run: &RunRecord, cluster: &Cluster) -> bool {
-    let lock = cluster.status.operation_lock.as_ref();
+    let lock = cluster.lock();
     lock.is_some_and(|lock| lock.holder == run.holder())
 }
 
@@ -271,14 +271,14 @@ pub fn unquiet(world: &World<'_>, cluster: &Cluster) -> Option<Blocker> {
         }
         Fact::Known(_) => {}
     }
-    let needed = if acknowledged(cluster) {
+    let needed = if cluster.has_acknowledged_pause() {
         STILL_ACKNOWLEDGED
     } else {
         STILL_UNACKNOWLEDGED
     };
     let still = world.history.still_for(world.now);
     (still < needed).then(|| {
-        if acknowledged(cluster) {
+        if cluster.has_acknowledged_pause() {
             Blocker::NotStill {
                 still_ms: gates::millis(still),
                 needed_ms: gates::millis(needed),

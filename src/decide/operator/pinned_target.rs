@@ -13,6 +13,7 @@ use crate::{
         advice::command::Command,
         cluster::Cluster,
         names::ClusterRef,
+        operator::status::upgrade_status,
         run::{
             halt::{Halt, HaltReason},
             record::RunRecord,
@@ -67,7 +68,11 @@ pub(crate) fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<Stri
     if declared || (expected && !has_begun(run, cluster)) {
         return None;
     }
-    let writers = cluster.version_owners.iter().map(String::as_str);
+    let writers = cluster
+        .operator()?
+        .version_owners
+        .iter()
+        .map(String::as_str);
     let others: Vec<&str> = writers.filter(|owner| *owner != "baoctl").collect();
     let by = if others.is_empty() {
         String::new()
@@ -92,7 +97,7 @@ pub(crate) fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
         return None;
     }
     let colours = run.blue_green.as_ref()?;
-    let status = cluster.status.blue_green.as_ref()?;
+    let status = cluster.blue_green()?;
     let under_way = !status.is_idle() && status.green_revision.as_ref() == Some(&colours.green);
     // Accept a missing `spec.image` after a takeover: an upgrade that the operator started does not
     // need it.
@@ -131,6 +136,6 @@ pub(crate) fn patch_to_target(run: &RunRecord, cluster: &Cluster) -> Command {
 /// Whether `status.upgrade` names the run's target. baoctl writes that only after it has updated
 /// the spec.
 fn has_begun(run: &RunRecord, cluster: &Cluster) -> bool {
-    let upgrade = cluster.status.upgrade.as_ref();
+    let upgrade = upgrade_status(cluster);
     upgrade.is_some_and(|upgrade| is(&upgrade.target_version, &run.target.version))
 }

@@ -8,7 +8,8 @@ use crate::model::{
     advice::{command::Command, next_step::NextStep},
     cluster::Cluster,
     fact::Fact,
-    platform::{OperatorProfile, Platform, Support},
+    operator::profile::{OperatorProfile, Support},
+    platform::Platform,
 };
 
 pub(crate) fn is_unknown(cluster: &Cluster) -> bool {
@@ -41,7 +42,7 @@ pub(crate) fn obstacle(cluster: &Cluster) -> Option<(String, Vec<NextStep>)> {
         ),
         NextStep::note("Then set spec.version, and spec.image if you use that"),
     ];
-    steps.extend((cluster.spec.paused == Some(true)).then(|| unpause(cluster)));
+    steps.extend((cluster.is_paused()).then(|| unpause(cluster)));
     Some((why, steps))
 }
 

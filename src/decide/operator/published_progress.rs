@@ -14,6 +14,7 @@ use crate::{
         cluster::Cluster,
         kubernetes::workload::{Pod, Workload},
         names::Pool,
+        operator::status::upgrade_status,
         run::{action::Action, blocker::Blocker, record::RunRecord, run_kind::RunKind},
         version::Version,
     },
@@ -45,7 +46,7 @@ fn has_unpublished_pod(world: &World<'_>) -> bool {
 /// Whether the status tracks the run's voters, and does not have this one as completed yet.
 pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
     let cluster = world.observed.cluster.known();
-    let upgrade = cluster.and_then(|it| it.status.upgrade.as_ref());
+    let upgrade = cluster.and_then(|it| upgrade_status(it));
     let published = world.history.published.iter().flat_map(|(_, done)| done);
     world.run.kind() == RunKind::Rolling
         && upgrade.is_some_and(|it| {
@@ -107,7 +108,7 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         return None;
     }
     let (partition, completed) = progress(world)?;
-    let upgrade = cluster.status.upgrade.as_ref();
+    let upgrade = upgrade_status(cluster);
     let stored = upgrade.is_some_and(|upgrade| {
         is(&upgrade.target_version, &world.run.target.version)
             && upgrade.current_partition == partition
@@ -143,7 +144,7 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
 /// Whether admission would deny the run's target in `spec.version`, because `status.upgrade`
 /// shows progress towards a later version (`docs/facts/operator.md` P48).
 pub(crate) fn blocks_target(run: &RunRecord, cluster: &Cluster) -> bool {
-    cluster.status.upgrade.as_ref().is_some_and(|upgrade| {
+    upgrade_status(cluster).is_some_and(|upgrade| {
         let has_progress =
             upgrade.current_partition < cluster.spec.replicas || !upgrade.completed_pods.is_empty();
         let version = upgrade.target_version.parse::<Version>();
@@ -167,7 +168,7 @@ pub fn progress(world: &World<'_>) -> Option<(u32, Vec<u32>)> {
         .filter(|voters| voters.is_observed() && voters.replicas > 0)?;
     // A resumed run has yet to see these pods pass their gates.
     let stored = || {
-        let upgrade = world.observed.cluster.known()?.status.upgrade.as_ref()?;
+        let upgrade = upgrade_status(world.observed.cluster.known()?)?;
         is(&upgrade.target_version, &world.run.target.version).then_some(&upgrade.completed_pods)
     };
     let published = world

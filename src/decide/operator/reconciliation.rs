@@ -2,9 +2,8 @@
 //! (`docs/facts/operator.md` P66).
 
 use crate::model::{
-    cluster::{Cluster, ControllerError},
-    kubernetes::workload::Workload,
-    observation::Observation,
+    cluster::Cluster, kubernetes::workload::Workload, observation::Observation,
+    operator::status::ControllerError,
 };
 
 /// The errors about the version and the image. The operator reports them before it renders anything.
@@ -22,12 +21,12 @@ const NEEDS_RESTART: &str = "StorageRestartRequired";
 /// The cluster, if it has an operator that is not paused.
 pub(crate) fn unpaused(observed: &Observation) -> Option<&Cluster> {
     let cluster = observed.cluster.known()?;
-    (cluster.platform().is_reconciled() && cluster.spec.paused != Some(true)).then_some(cluster)
+    (cluster.is_reconciled() && !cluster.is_paused()).then_some(cluster)
 }
 
 /// Whether the status controller has seen this generation, which shows that the operator runs.
 pub(crate) fn has_seen(cluster: &Cluster, generation: i64) -> bool {
-    let available = cluster.status.condition("Available");
+    let available = (cluster.operator()).and_then(|it| it.status.condition("Available"));
     available.is_some_and(|it| it.observed_generation.is_none_or(|seen| seen >= generation))
 }
 
@@ -40,7 +39,7 @@ pub(crate) fn has_applied(set: &Workload, generation: i64) -> Option<bool> {
 /// corrected since.
 pub(crate) fn stopping_error(observed: &Observation) -> Option<&ControllerError> {
     let cluster = observed.cluster.known()?;
-    let error = cluster.status.workload_error.as_ref()?;
+    let error = last_error(cluster)?;
     let is_applied = has_applied(observed.voters.known()?, cluster.generation);
     let stops = if OF_TARGET.contains(&error.reason.as_str()) {
         is_applied != Some(true)
@@ -50,7 +49,7 @@ pub(crate) fn stopping_error(observed: &Observation) -> Option<&ControllerError>
     } else {
         true
     };
-    (stops && cluster.operator.validates_target()).then_some(error)
+    (stops && cluster.operator()?.profile.validates_target()).then_some(error)
 }
 
 /// Whether another image, or the restart itself, can end the error.
@@ -60,4 +59,9 @@ pub(crate) fn may_end_with_run(error: &ControllerError) -> bool {
 
 pub(crate) fn is_about_image(error: &ControllerError) -> bool {
     error.reason == "ImageVersionMismatch"
+}
+
+/// The error of the operator's last attempt to apply the spec.
+pub(crate) fn last_error(cluster: &Cluster) -> Option<&ControllerError> {
+    cluster.operator()?.status.workload_error.as_ref()
 }

@@ -12,14 +12,15 @@
 use std::fmt;
 
 use crate::{
-    decide::{Decision, world::World},
+    decide::{Decision, operator::reconciliation::last_error, world::World},
     model::{
         check::{CheckId, waiver::Waiver},
-        cluster::{Cluster, ImageFailurePolicy},
+        cluster::Cluster,
         fact::Fact,
         kubernetes::workload::{UpdateStrategy, Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
+        operator::{spec::ImageFailurePolicy, status::upgrade_status},
         platform::Platform,
         run::{
             action::{Action, Hold},
@@ -83,7 +84,7 @@ pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> 
 /// template until the run has finished.
 pub(crate) fn is_refused(run: &RunRecord, cluster: &Cluster) -> bool {
     let to = &run.target.version;
-    cluster.operator.refuses_upgrade(&run.from, to)
+    cluster.refuses_upgrade(&run.from, to)
 }
 
 pub(crate) fn waiver() -> Waiver {
@@ -104,10 +105,10 @@ fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason
     let mut earlier = former_targets
         .filter(|version| !profile.refuses_upgrade(&run.from, version))
         .chain([&run.from]);
-    let reads_certificates = !cluster.spec.plain_http && cluster.spec.acme_domain.is_none();
+    let reads_certificates = !cluster.spec.plain_http && cluster.acme_domain().is_none();
     if !profile.renders_held_templates() {
         None
-    } else if cluster.spec.verifies_images {
+    } else if cluster.verifies_images() {
         Some(Reason::Verification)
     } else if reads_certificates
         && earlier.any(|version| profile.changes_listener(version, &run.target.version))
@@ -208,7 +209,7 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             return Some(Decision::wait(Blocker::NotObserved { pool }));
         }
     }
-    Some(match &cluster.status.upgrade {
+    Some(match upgrade_status(cluster) {
         None => Decision::Act(Action::Publish {
             current_partition: world.run.target.replicas,
             completed_pods: Vec::new(),
@@ -252,7 +253,7 @@ pub(crate) fn while_unpaused(world: &World<'_>, cluster: &Cluster) -> Option<Dec
 /// The action that pauses the operator, if this process has it unpaused.
 pub(crate) fn pause_again(world: &World<'_>) -> Option<Action> {
     let cluster = world.observed.cluster.known()?;
-    let is_unpaused = world.history.rendering.is_open() && cluster.spec.paused != Some(true);
+    let is_unpaused = world.history.rendering.is_open() && !cluster.is_paused();
     is_unpaused.then(|| Action::Begin {
         record: Box::new(world.run.clone()),
     })
@@ -260,10 +261,6 @@ pub(crate) fn pause_again(world: &World<'_>) -> Option<Action> {
 
 fn awaited(cluster: &Cluster) -> Decision {
     Decision::wait(Blocker::AwaitingTemplate {
-        error: cluster
-            .status
-            .workload_error
-            .as_ref()
-            .map(ToString::to_string),
+        error: last_error(cluster).map(ToString::to_string),
     })
 }

@@ -11,7 +11,10 @@ const COLUMNS: &str = "custom-columns=NAME:.metadata.name,CLUSTER:.spec.cluster,
 /// A restore that ends as `Unknown` keeps the lock, and cannot be deleted until an administrator
 /// acknowledges it (`docs/facts/operator.md` P22).
 pub(crate) fn release_steps(cluster: &Cluster) -> [NextStep; 2] {
-    let resource = format!("openbaorestores.{}", cluster.operator.group.name());
+    let resource = format!(
+        "openbaorestores.{}",
+        cluster.api_group().unwrap_or_default()
+    );
     let kubectl = |verb| Command::kubectl(&cluster.reference.namespace, verb).arg(&resource);
     [
         NextStep::run(

@@ -70,7 +70,7 @@ pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator
 /// `OnDelete`. So does a chart cluster, unless `steps::chart_partition` holds it.
 pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
     let cluster = world.observed.cluster.known();
-    let coloured = cluster.is_some_and(|cluster| cluster.spec.blue_green);
+    let coloured = cluster.is_some_and(|cluster| cluster.uses_blue_green());
     !world.run.kind().replaces_operator()
         || (world.run.is_restart() && kind == Pool::Voters && coloured)
 }

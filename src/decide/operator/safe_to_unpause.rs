@@ -39,7 +39,8 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
         return Some(pause);
     }
     let declared = is(&cluster.spec.version, &world.run.target.version);
-    if !declared && cluster.status.upgrade.is_none() && cluster.blue_green_revisions().is_none() {
+    if !declared && cluster.rolling_upgrade().is_none() && cluster.blue_green_revisions().is_none()
+    {
         // The spec does not have the target yet, so the operator cannot render a template for it.
         return None;
     }

@@ -9,8 +9,9 @@ use super::{operation_lock::is_driven_by, published_progress};
 use crate::{
     decide::{Decision, world::World},
     model::{
-        cluster::{Cluster, UpgradingReason},
+        cluster::Cluster,
         names::PodName,
+        operator::status::{UpgradingReason, upgrade_status},
         run::{action::Action, blocker::Blocker, intent::DriverChange},
     },
 };
@@ -19,7 +20,7 @@ use crate::{
 /// run publishes its progress, because it also holds the operator back.
 fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
     let cluster = world.observed.cluster.known()?;
-    let upgrade = cluster.status.upgrade.as_ref();
+    let upgrade = upgrade_status(cluster);
     (world.run.kind().replaces_operator()
         && world.driver_change != DriverChange::ToOperator
         && !world.history.completed
@@ -30,7 +31,7 @@ fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
 
 /// The message of the `Upgrading` condition, if the status does not show it with this reason.
 pub(crate) fn missing(world: &World<'_>, reason: UpgradingReason) -> Option<String> {
-    let status = &in_progress(world)?.status;
+    let status = &in_progress(world)?.operator()?.status;
     let run = world.run;
     let from = run.leaves();
     let to = &run.target.version;
@@ -69,7 +70,7 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
 pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     world.history.published.as_ref()?;
     let cluster = in_progress(world)?;
-    let stored = &cluster.status.upgrade.as_ref()?.completed_pods;
+    let stored = &upgrade_status(cluster)?.completed_pods;
     let voters = world.observed.voters.known()?;
     let added = voters
         .pods

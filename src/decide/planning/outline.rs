@@ -233,7 +233,7 @@ impl Draft<'_> {
             .observed
             .cluster
             .known()
-            .is_some_and(|it| it.is_locked_for_upgrade() && it.spec.paused != Some(true));
+            .is_some_and(|it| it.is_locked_for_upgrade() && !it.is_paused());
         if !pauses_first {
             lock(self);
         }

@@ -17,6 +17,7 @@ use crate::{
             server_role::ServerRole,
             status::PromotionHook,
         },
+        cluster::Cluster,
         kubernetes::{volume::Volume, workload::Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
@@ -53,7 +54,7 @@ pub(crate) fn outline(
         led,
         colours,
         replicas: observed.workload(Pool::ReadReplicas),
-        hook: resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref()),
+        hook: resource.and_then(Cluster::pre_promotion_hook),
         cluster: &cluster.name,
         steps: Vec::new(),
         point_of_no_return: None,
@@ -111,7 +112,7 @@ impl<'a> Draft<'a> {
         }
         let resource = format!("openbaocluster/{}", self.cluster);
         let text = if seen(self.observed, |it| {
-            it.is_locked_for_upgrade() && it.spec.paused != Some(true)
+            it.is_locked_for_upgrade() && !it.is_paused()
         }) {
             "record the run, pause the operator and take over its operation lock"
         } else {
@@ -143,9 +144,7 @@ impl<'a> Draft<'a> {
             );
             let role = allow_labels(run, self.observed)
                 .and(self.observed.cluster.known())
-                .map_or_default(|it| {
-                    format!("role/{} rules, ", ServerRole::name_of(&it.server_account()))
-                });
+                .map_or_default(|it| format!("role/{} rules, ", ServerRole::name_for(it)));
             self.write(
                 &format!("create green with {} non-voter pods", run.target.replicas),
                 format!(
@@ -323,7 +322,7 @@ impl<'a> Draft<'a> {
         let members = self.observed.membership.known();
         let has_member = members.is_some_and(|it| pods.iter().any(|pod| it.peer(pod).is_some()));
         let status = self.observed.cluster.known();
-        let status = status.and_then(|cluster| cluster.status.blue_green.as_ref());
+        let status = status.and_then(|cluster| cluster.blue_green());
         let may_delete = self.colours.delete_leftover_volumes
             || self.colours.kept_claims().is_empty()
                 && status.is_some_and(|it| it.has_deployed(green));

@@ -1,13 +1,14 @@
 //! The Kubernetes permissions that a run needs, for preflight's access reviews.
 
-use crate::decide::steps::chart_partition;
-use crate::model::{
-    cluster::Cluster,
-    observation::Observation,
-    platform::Platform,
-    rights::{Condition, HOLDS_ROLLOUT, NEEDS, Object, Purpose, Role},
-    run::{action::ReleaseBy, record::RunRecord},
-    survey::Permission,
+use crate::{
+    decide::steps::chart_partition,
+    model::{
+        cluster::Cluster,
+        observation::Observation,
+        rights::{Condition, HOLDS_ROLLOUT, NEEDS, Object, Purpose, Role},
+        run::{action::ReleaseBy, record::RunRecord},
+        survey::Permission,
+    },
 };
 
 /// How the run accesses the cluster, which determines the permissions that it needs.
@@ -49,13 +50,13 @@ pub(crate) fn permissions(
     } else {
         Purpose::Rolling
     };
-    let is_on_lease = resource.platform() == Platform::Chart;
+    let is_on_lease = resource.has_run_on_lease();
     let holds = |condition: &Condition| match condition {
         Condition::PortForward => access.port_forward,
         Condition::Login => access.jwt && !access.has_spare_token,
         Condition::CaFromSecret => access.ca_from_secret,
         Condition::OwnWrites => access.as_operator.is_none(),
-        Condition::Hook => resource.spec.blue_green_spec.pre_promotion_hook.is_some(),
+        Condition::Hook => resource.pre_promotion_hook().is_some(),
         Condition::Releases => !run.cr_only,
         Condition::StepDownJob => access.step_down_job,
         Condition::Operated => !is_on_lease,
@@ -75,7 +76,9 @@ pub(crate) fn permissions(
         let is_used = |verb: &&&str| run.abandoned.is_none() || !need.is_only_for_green(verb);
         for verb in need.verbs.iter().filter(is_used) {
             let permission = Permission {
-                group: need.group_in(resource.operator.group).to_owned(),
+                group: need
+                    .group_in(resource.api_group().unwrap_or_default())
+                    .to_owned(),
                 resource: need.resource.to_owned(),
                 verb: (*verb).to_owned(),
                 name: need.object.name(&resource.reference.name, &config),

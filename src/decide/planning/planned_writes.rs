@@ -84,7 +84,7 @@ pub(crate) fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
 /// write, so that preflight reports the denial.
 fn declaration(run: &RunRecord, observed: &Observation) -> Action {
     let is_admitted_after_reset = |cluster: &Cluster| {
-        let current = cluster.status.current_version.as_deref();
+        let current = cluster.current_version.as_deref();
         let current = current.and_then(|text| text.parse::<Version>().ok());
         blocks_target(run, cluster) && current.is_none_or(|it| it <= run.target.version)
     };
@@ -199,7 +199,7 @@ fn of_blue_green(
         });
     }
     let resource = observed.cluster.known();
-    let hook = resource.and_then(|it| it.spec.blue_green_spec.pre_promotion_hook.as_ref());
+    let hook = resource.and_then(Cluster::pre_promotion_hook);
     if let Some(hook) = hook
         && run.abandoned.is_none()
     {

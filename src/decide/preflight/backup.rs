@@ -12,8 +12,9 @@ use crate::{
             missing_flag::MissingFlag,
             waiver::Waiver,
         },
-        cluster::{Backup, Cluster},
+        cluster::Cluster,
         fact::Fact,
+        operator::OperatorCluster,
         run::record::{RunRecord, SnapshotRecord},
     },
 };
@@ -111,11 +112,7 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
             .observed
             .cluster
             .known()
-            .is_some_and(|cluster| {
-                let spec = &cluster.spec;
-                spec.pre_upgrade_snapshot
-                    || (spec.blue_green && spec.blue_green_spec.pre_upgrade_snapshot)
-            });
+            .is_some_and(Cluster::requires_snapshot);
     let waived = preflight.waives(&Waiver::AllowNoSnapshot);
     // A run that started with `--snapshot` still needs its snapshot when it is resumed. The user
     // must pass the flag again, because baoctl does not write a local file to a path that it read
@@ -176,29 +173,27 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
     }
 }
 
-pub(super) fn recent(preflight: &Preflight<'_>) -> Finding {
-    const ID: CheckId = CheckId::BackupRecent;
+pub(super) fn recent(
+    preflight: &Preflight<'_>,
+    _: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
     let taken = preflight.run.snapshot.is_some() || preflight.intent.snapshot.is_some();
-    let cluster = &preflight.survey.observed.cluster;
-    evaluate_fact(ID, "the cluster resource", cluster, |cluster| {
-        let finding = last_backup(preflight, cluster);
-        if taken && finding.verdict == Verdict::Warn {
-            return Finding::pass(
-                ID,
-                format!("{}; the run takes its own snapshot", finding.message),
-            );
-        }
-        finding
-    })
+    let finding = check_last_backup(preflight, operator);
+    if taken && finding.verdict == Verdict::Warn {
+        let message = format!("{}; the run takes its own snapshot", finding.message);
+        return Finding::pass(CheckId::BackupRecent, message);
+    }
+    finding
 }
 
-fn last_backup(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+fn check_last_backup(preflight: &Preflight<'_>, operator: &OperatorCluster) -> Finding {
     const ID: CheckId = CheckId::BackupRecent;
     const REMEDY: &str = "Pass --snapshot FILE to take a snapshot before the first change";
-    let Some(schedule) = &cluster.spec.backup_schedule else {
+    let Some(schedule) = &operator.spec.backup_schedule else {
         return Finding::skipped(ID, "the operator takes no backups of this cluster");
     };
-    let Some(backup) = &cluster.status.backup else {
+    let Some(backup) = &operator.status.backup else {
         let message = format!("the operator has not taken a backup yet (schedule: {schedule})");
         return Finding::warn(ID, message).remedy(REMEDY);
     };
@@ -225,8 +220,7 @@ pub(super) fn space(preflight: &Preflight<'_>) -> Finding {
     const REMEDY: &str = "Delete old snapshots, enlarge their volume, or pass --snapshot a path \
                           on a disk with more free space";
     let cluster = preflight.survey.observed.cluster.known();
-    let last = cluster.and_then(|cluster| cluster.status.backup.as_ref());
-    let mut needed = last.and_then(|backup: &Backup| backup.bytes);
+    let mut needed = cluster.and_then(Cluster::last_backup_bytes);
     // Only a leader saves a snapshot, so a full disk must not stop the run that brings one back.
     let has_leader = leadership::followed(&preflight.survey.observed).is_some();
     if has_leader {

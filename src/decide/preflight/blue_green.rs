@@ -1,5 +1,6 @@
 //! The additional checks of a blue/green run.
 
+use super::{Preflight, evaluate_fact};
 use crate::model::{
     advice::command::Command,
     blue_green::{blue_green_run::BlueGreenRun, revision::Revision},
@@ -7,8 +8,6 @@ use crate::model::{
     fact::Fact,
     names::PodName,
 };
-
-use super::{Preflight, evaluate_fact};
 
 pub(super) fn blue(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
     const ID: CheckId = CheckId::ColoursBlue;
@@ -57,7 +56,7 @@ pub(super) fn hook(preflight: &Preflight<'_>, run: &BlueGreenRun) -> Finding {
         return Finding::skipped(ID, "the hook does not run during an abort or rollback");
     }
     evaluate_fact(ID, "the cluster resource", &observed.cluster, |cluster| {
-        let Some(hook) = &cluster.spec.blue_green_spec.pre_promotion_hook else {
+        let Some(hook) = cluster.pre_promotion_hook() else {
             return Finding::pass(ID, "none");
         };
         if let Some(at) = run.hook_passed_at {

@@ -12,6 +12,7 @@ use crate::{
         check::{CheckId, finding::Finding, missing_flag::MissingFlag, remark::Remark},
         cluster::Cluster,
         fact::Fact,
+        operator::{OperatorCluster, status::upgrade_status},
         run::pause::PauseRequest,
         server::node::NodeView,
     },
@@ -31,9 +32,13 @@ fn take_over(preflight: &Preflight<'_>, cluster: &Cluster) -> [NextStep; 2] {
     ]
 }
 
-pub(super) fn gitops_owner(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn gitops_owner(
+    preflight: &Preflight<'_>,
+    cluster: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
     const ID: CheckId = CheckId::ClusterGitopsOwner;
-    let owners = cluster.gitops_owners().join(", ");
+    let owners = operator.gitops_owners().join(", ");
     let run = preflight.run;
     if owners.is_empty() {
         return Finding::pass(ID, "no GitOps tool owns spec.version");
@@ -100,28 +105,32 @@ pub(super) fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding
     }
 }
 
-pub(super) fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn strategy(
+    preflight: &Preflight<'_>,
+    cluster: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
     const ID: CheckId = CheckId::ClusterStrategy;
     let coloured = preflight.run.kind().changes_membership();
     let restarts = preflight.run.is_restart();
-    if cluster.spec.blue_green && !coloured && !restarts {
+    if cluster.uses_blue_green() && !coloured && !restarts {
         return Finding::fail(ID, "spec.upgrade.strategy is BlueGreen").run(
             "A rolling upgrade would conflict with the operator. To upgrade this cluster",
             Command::baoctl("upgrade bluegreen", &cluster.reference)
                 .flag("--to", &preflight.run.target.version),
         );
     }
-    if coloured && !cluster.spec.blue_green {
+    if coloured && !cluster.uses_blue_green() {
         return Finding::fail(ID, "spec.upgrade.strategy is no longer BlueGreen").remedy(
             "Set spec.upgrade.strategy back to BlueGreen. An upgrade cannot switch strategies",
         );
     }
-    let wanted = if cluster.spec.blue_green {
+    let wanted = if cluster.uses_blue_green() {
         "BlueGreen"
     } else {
         "RollingUpdate"
     };
-    match cluster.status.accepted_strategy.as_deref() {
+    match operator.status.accepted_strategy.as_deref() {
         None => Finding::pass(ID, wanted),
         Some(accepted) if accepted == wanted => Finding::pass(ID, wanted),
         Some(other) => Finding::fail(
@@ -134,12 +143,12 @@ pub(super) fn strategy(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding 
 
 pub(super) fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: CheckId = CheckId::ClusterOperationLock;
-    match &cluster.status.operation_lock {
+    match cluster.lock() {
         None => Finding::pass(ID, "free"),
         Some(lock) if lock.holder == preflight.run.holder() || lock.is_baoctl() => {
             Finding::pass(ID, format!("held by {}", lock.holder))
         }
-        Some(lock) if lock.is_for_backup() && cluster.spec.paused == Some(true) => {
+        Some(lock) if lock.is_for_backup() && cluster.is_paused() => {
             Finding::pass(ID, "the paused operator has kept the lock of a backup")
         }
         Some(lock) if preflight.intent.take_over && lock.may_be_taken_over() => Finding::warn(
@@ -197,9 +206,7 @@ pub(super) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Findin
             ));
     }
     let blue_green = cluster
-        .status
-        .blue_green
-        .as_ref()
+        .blue_green()
         .filter(|status| !status.is_idle())
         .and_then(|status| status.phase.as_ref());
     let ours = preflight.resuming && preflight.run.kind().changes_membership();
@@ -215,7 +222,7 @@ pub(super) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Findin
         let message = format!("the operator's blue/green upgrade is in phase {phase}");
         return Finding::fail(ID, message).steps(take_over(preflight, cluster));
     }
-    match &cluster.status.upgrade {
+    match upgrade_status(cluster) {
         None => Finding::pass(ID, "none"),
         Some(upgrade) if preflight.resuming || preflight.intent.take_over => Finding::pass(
             ID,
@@ -254,20 +261,24 @@ pub(super) fn lease(preflight: &Preflight<'_>) -> Finding {
 }
 
 pub(super) fn exists(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    if cluster.deleting {
+    if cluster.is_deleting() {
         Finding::fail(CheckId::ClusterExists, "the cluster is being deleted")
     } else {
         Finding::pass(CheckId::ClusterExists, cluster.reference.to_string())
     }
 }
 
-pub(super) fn initialized(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn initialized(
+    preflight: &Preflight<'_>,
+    _: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
     let mut nodes = preflight.survey.observed.nodes.values();
     let is_initialized = |node: &NodeView| {
         let health = node.health.known();
         health.is_some_and(|health| health.initialized)
     };
-    if cluster.status.initialized {
+    if operator.status.initialized {
         Finding::pass(CheckId::ClusterInitialized, "status.initialized")
     } else if preflight.resuming && nodes.any(is_initialized) {
         // Only warn: the status was cleared during the run, and a paused operator does not
@@ -285,8 +296,8 @@ pub(super) fn initialized(preflight: &Preflight<'_>, cluster: &Cluster) -> Findi
     }
 }
 
-pub(super) fn profile_set(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    match &cluster.spec.profile {
+pub(super) fn profile_set(_: &Preflight<'_>, _: &Cluster, operator: &OperatorCluster) -> Finding {
+    match &operator.spec.profile {
         Some(profile) => Finding::pass(CheckId::ClusterProfileSet, profile),
         None => Finding::fail(
             CheckId::ClusterProfileSet,
@@ -296,14 +307,18 @@ pub(super) fn profile_set(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
 }
 
-pub(super) fn break_glass(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    if cluster.status.break_glass && preflight.run.took_over {
+pub(super) fn break_glass(
+    preflight: &Preflight<'_>,
+    _: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
+    if operator.status.break_glass && preflight.run.took_over {
         Finding::warn(
             CheckId::ClusterBreakGlass,
             "the operator is in break-glass mode, and stays in it after this run",
         )
         .remedy("After the run has finished, set spec.breakGlassAck")
-    } else if cluster.status.break_glass {
+    } else if operator.status.break_glass {
         Finding::fail(
             CheckId::ClusterBreakGlass,
             "the operator is in break-glass mode and requires manual recovery",
@@ -316,7 +331,7 @@ pub(super) fn break_glass(preflight: &Preflight<'_>, cluster: &Cluster) -> Findi
 
 pub(super) fn not_paused_by_other(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     let told = cluster.pause_requested.is_some();
-    if cluster.spec.paused == Some(true) && !preflight.resuming && !told {
+    if cluster.is_paused() && !preflight.resuming && !told {
         Finding::warn(
             CheckId::ClusterNotPausedByOther,
             "spec.paused is already true, and stays true after the run",

@@ -1,6 +1,6 @@
 //! Evaluates the table of checks in `model::check`.
 
-use self::Function::{Any, OfBlueGreen, OfCluster, OfVersionData, OfVoters, WithLogin};
+use self::Function::{Any, OfBlueGreen, OfCluster, OfOperator, OfVersionData, OfVoters, WithLogin};
 use super::{
     Preflight, Restart, access, audit, autopilot, backup, blocked, blue_green, chart, cluster,
     config, disruption_budget, evaluate_fact, excuse, job_images, node_id, nodes, operator,
@@ -17,6 +17,7 @@ use crate::model::{
     },
     cluster::Cluster,
     kubernetes::workload::Workload,
+    operator::OperatorCluster,
 };
 
 /// The function of a check, by what it takes for granted.
@@ -28,6 +29,7 @@ enum Function {
     /// Its message gets the date of the version data.
     OfVersionData(fn(&Preflight<'_>) -> Finding),
     OfCluster(fn(&Preflight<'_>, &Cluster) -> Finding),
+    OfOperator(fn(&Preflight<'_>, &Cluster, &OperatorCluster) -> Finding),
     OfVoters(fn(&Preflight<'_>, &Workload) -> Finding),
     OfBlueGreen(fn(&Preflight<'_>, &BlueGreenRun) -> Finding),
 }
@@ -67,10 +69,7 @@ fn evaluate_row(preflight: &Preflight<'_>, id: CheckId, function: Function) -> O
     let observed = &preflight.survey.observed;
     match id.rules().scope {
         Scope::Operator if run.kind().is_on_chart() => {
-            return Some(
-                Finding::skipped(id, "this cluster is not managed by the operator")
-                    .remark(Remark::OtherPlatform),
-            );
+            return Some(skip_without_operator(id));
         }
         Scope::Chart if !run.kind().is_on_chart() => return None,
         Scope::BlueGreen if run.blue_green.is_none() => return None,
@@ -87,9 +86,20 @@ fn evaluate_row(preflight: &Preflight<'_>, id: CheckId, function: Function) -> O
         OfCluster(check) => evaluate_fact(id, "the cluster resource", &observed.cluster, |it| {
             check(preflight, it)
         }),
+        OfOperator(check) => evaluate_fact(id, "the cluster resource", &observed.cluster, |it| {
+            (it.operator()).map_or_else(
+                || skip_without_operator(id),
+                |operator| check(preflight, it, operator),
+            )
+        }),
         OfVoters(check) => evaluate_fact(id, "the StatefulSet", &observed.voters, |it| {
             check(preflight, it)
         }),
         OfBlueGreen(check) => check(preflight, run.blue_green.as_ref()?),
     })
+}
+
+fn skip_without_operator(id: CheckId) -> Finding {
+    Finding::skipped(id, "this cluster is not managed by the operator")
+        .remark(Remark::OtherPlatform)
 }

@@ -65,10 +65,10 @@ pub(super) fn check_labels(
     tracked: &[TrackedService],
 ) -> Option<Finding> {
     let why = explain_missing_labels(preflight)?;
-    let account = preflight.survey.observed.cluster.known()?.server_account();
+    let cluster = preflight.survey.observed.cluster.known()?;
     let cause = format!(
         "green's servers cannot label their pods, because baoctl cannot add the pods to Role {}",
-        ServerRole::name_of(&account)
+        ServerRole::name_for(cluster)
     );
     let mut services = tracked.iter();
     let finding = match services.find_map(|it| Some((&it.name, it.find_server_label()?))) {

@@ -4,7 +4,8 @@
 use super::Preflight;
 use crate::model::{
     check::{CheckId, finding::Finding},
-    cluster::{Cluster, ImageFailurePolicy},
+    cluster::Cluster,
+    operator::{OperatorCluster, spec::ImageFailurePolicy},
     run::intent::StepDownVia,
 };
 
@@ -33,7 +34,7 @@ fn list_jobs<'a>(preflight: &Preflight<'_>, cluster: &'a Cluster) -> Vec<Job<'a>
             .blue_green
             .as_ref()
             .is_some_and(|it| it.hook_passed_at.is_none());
-    let hook = cluster.spec.blue_green_spec.pre_promotion_hook.as_ref();
+    let hook = cluster.pre_promotion_hook();
     let hook = hook.filter(|_| is_hook_due).map(|hook| Job {
         what: "the pre-promotion hook",
         field: "spec.upgrade.blueGreen.verification.prePromotionHook.image",
@@ -42,14 +43,20 @@ fn list_jobs<'a>(preflight: &Preflight<'_>, cluster: &'a Cluster) -> Vec<Job<'a>
     let step_down = (preflight.intent.step_down == StepDownVia::Job).then_some(Job {
         what: "the step-down Job",
         field: "spec.upgrade.image",
-        image: cluster.spec.executor_image.as_deref(),
+        image: cluster
+            .operator()
+            .and_then(|it| it.spec.executor_image.as_deref()),
     });
     hook.into_iter().chain(step_down).collect()
 }
 
 /// Has its own ID, because a user who has verified the server's image waives `image.verification`.
-pub(super) fn check(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    let Some(policy) = cluster.spec.job_image_policy else {
+pub(super) fn check(
+    preflight: &Preflight<'_>,
+    cluster: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
+    let Some(policy) = operator.spec.job_image_policy else {
         return Finding::pass(ID, "the cluster does not verify the images of Jobs");
     };
     let jobs: Vec<String> = list_jobs(preflight, cluster)
@@ -87,7 +94,7 @@ pub(super) fn check(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
 /// Fails if a Job's image must be verified and has no digest. The user's own verification then says
 /// nothing about the image that runs, and the Hardened profile denies the Job during the run.
 pub(super) fn check_digests(preflight: &Preflight<'_>, cluster: &Cluster) -> Option<Finding> {
-    if cluster.spec.job_image_policy != Some(ImageFailurePolicy::Block) {
+    if cluster.operator()?.spec.job_image_policy != Some(ImageFailurePolicy::Block) {
         return None;
     }
     let mut jobs = list_jobs(preflight, cluster).into_iter();

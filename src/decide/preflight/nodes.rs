@@ -17,6 +17,7 @@ use crate::{
             remark::Remark,
             waiver::Waiver,
         },
+        cluster::Cluster,
         config::server_config::{SHAMIR, Server},
         fact::Fact,
         kubernetes::endpoint::Route,
@@ -59,14 +60,14 @@ pub(super) fn silent(preflight: &Preflight<'_>) -> Option<String> {
 fn no_response(preflight: &Preflight<'_>, id: CheckId, why: &str) -> Finding {
     let finding = Finding::unknown(id, format!("baoctl cannot reach {why}"));
     let cluster = preflight.survey.observed.cluster.known();
-    match cluster.and_then(|it| it.spec.proxy_protocol.as_deref()) {
-        Some("deny_unauthorized") => finding.remedy(
+    if cluster.is_some_and(Cluster::accepts_only_proxies) {
+        return finding.remedy(
             "The listeners accept connections only from authorized proxies \
              (proxyProtocolBehavior: deny_unauthorized). Also authorize 127.0.0.1, which is the \
              source address of a port-forward",
-        ),
-        _ => finding,
+        );
     }
+    finding
 }
 
 /// The usual causes if no Ready server responds to an unattended command, whose flags have worked before

@@ -5,10 +5,7 @@ use crate::{
     decide::{
         assessment::operator_failing,
         operator::{
-            migration,
-            operation_lock::paused_before,
-            reconciliation,
-            rendering::{self, CHECK},
+            migration, operation_lock::paused_before, reconciliation, rendering, rendering::CHECK,
         },
     },
     model::{
@@ -17,8 +14,12 @@ use crate::{
             finding::{Finding, Verdict},
             missing_flag::MissingFlag,
         },
-        cluster::{Cluster, ImageFailurePolicy},
-        platform::{OperatorProfile, Support},
+        cluster::Cluster,
+        operator::{
+            OperatorCluster,
+            profile::{OperatorProfile, Support},
+            spec::ImageFailurePolicy,
+        },
         run::{intent::DriverChange, run_kind::RunKind},
     },
 };
@@ -26,18 +27,26 @@ use crate::{
 const VERIFICATION: CheckId = CheckId::ImageVerification;
 const PINNED: CheckId = CheckId::ImagePinned;
 
-pub(super) fn no_migration(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn no_migration(
+    _: &Preflight<'_>,
+    cluster: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
     match migration::obstacle(cluster) {
         Some((message, steps)) => Finding::fail(migration::CHECK, message).steps(steps),
-        None => Finding::pass(migration::CHECK, cluster.operator.group.name()),
+        None => Finding::pass(migration::CHECK, operator.profile.group.name()),
     }
 }
 
-pub(super) fn release(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn release(
+    preflight: &Preflight<'_>,
+    _: &Cluster,
+    operator: &OperatorCluster,
+) -> Finding {
     const ID: CheckId = CheckId::OperatorRelease;
     let (major, minor) = OperatorProfile::NEWEST_TESTED;
     let tested = format!("{major}.{minor}");
-    let Support::Untested(major, minor) = cluster.operator.support else {
+    let Support::Untested(major, minor) = operator.profile.support else {
         return Finding::pass(ID, format!("nothing shows a release after {tested}"));
     };
     let message = format!(
@@ -126,7 +135,7 @@ fn without_unverified_write(
     let mut templates = preflight.survey.observed.workloads();
     let is_back = run.abandoned.is_some()
         && (run.kind() == RunKind::BlueGreen || run.from_image.as_ref() == Some(&run.target.image));
-    let why = if !cluster.spec.verifies_images {
+    let why = if !cluster.verifies_images() {
         "the cluster does not verify images"
     } else if is_rendered_by_operator(preflight, cluster) {
         "the operator verifies the image and pins its digest"
@@ -141,7 +150,7 @@ fn without_unverified_write(
 pub(super) fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     let policy = preflight.survey.image_failure_policy;
     let image = &preflight.run.target.image;
-    let only_warns = cluster.spec.verifies_images && policy == ImageFailurePolicy::Warn;
+    let only_warns = cluster.verifies_images() && policy == ImageFailurePolicy::Warn;
     if only_warns && is_rendered_by_operator(preflight, cluster) {
         let message = format!(
             "the operator checks the signature of {image}, but the upgrade continues if that \

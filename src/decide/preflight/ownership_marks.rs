@@ -1,23 +1,23 @@
 //! Checks for operator features that can conflict with a run: a restore, management of the cluster
 //! by a claim resource, and reconciliation of OpenBao policies.
 
+use super::Preflight;
 use crate::{
     decide::operator::restore_lock,
     model::{
         check::{CheckId, finding::Finding},
         cluster::Cluster,
+        operator::OperatorCluster,
     },
 };
 
-use super::Preflight;
-
-pub(super) fn restore(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn restore(_: &Preflight<'_>, cluster: &Cluster, operator: &OperatorCluster) -> Finding {
     const ID: CheckId = CheckId::ClusterRestore;
-    if let Some(hold) = &cluster.ownership_marks.restore_hold {
+    if let Some(hold) = &operator.ownership_marks.restore_hold {
         let message = format!("the cluster is locked by a restore: {hold}");
         return Finding::fail(ID, message).steps(restore_lock::release_steps(cluster));
     }
-    match &cluster.ownership_marks.restore_origin {
+    match &operator.ownership_marks.restore_origin {
         Some(origin) => Finding::fail(
             ID,
             format!(
@@ -33,9 +33,9 @@ pub(super) fn restore(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
     }
 }
 
-pub(super) fn claim(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn claim(_: &Preflight<'_>, _: &Cluster, operator: &OperatorCluster) -> Finding {
     const ID: CheckId = CheckId::ClusterClaim;
-    if cluster.ownership_marks.claimed {
+    if operator.ownership_marks.claimed {
         Finding::fail(
             ID,
             "the cluster is managed by a claim (openbao.org/ownership-mode=ClaimManaged), which \
@@ -49,13 +49,13 @@ pub(super) fn claim(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
 
 /// Warns if one of the operator's OpenBao policies is out of sync. That keeps the operator from
 /// starting an upgrade, but not baoctl, whose permissions are in a separate policy.
-pub(super) fn policies(_: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(super) fn policies(_: &Preflight<'_>, _: &Cluster, operator: &OperatorCluster) -> Finding {
     const ID: CheckId = CheckId::ClusterPolicies;
     const CONDITION: &str = "PolicyReconciliationReady";
-    if !cluster.ownership_marks.reconciles_policies {
+    if !operator.ownership_marks.reconciles_policies {
         return Finding::skipped(ID, "the operator does not reconcile its policies");
     }
-    let condition = cluster.status.condition(CONDITION);
+    let condition = operator.status.condition(CONDITION);
     match condition.filter(|condition| condition.status != "True") {
         Some(condition) => Finding::warn(
             ID,

@@ -38,7 +38,8 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
         let step = without_operator(waiving(run.clone(), CHECK), cluster, "Finish the upgrade");
         return Finding::fail(CHECK, message).steps([step]);
     }
-    let is_split = cluster.operator.changes_listener(&INTERMEDIATE, to);
+    let is_split =
+        (cluster.operator()).is_some_and(|it| it.profile.changes_listener(&INTERMEDIATE, to));
     let first = if is_split {
         to_intermediate(run)
     } else {
@@ -73,7 +74,7 @@ pub(super) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
 /// images, the step tells the user to verify and pin the image, as the operator would have.
 fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) -> NextStep {
     let image = run.target.image.clone();
-    let description = if !cluster.spec.verifies_images {
+    let description = if !cluster.verifies_images() {
         description.to_owned()
     } else if image.contains('@') {
         format!("Verify {image} with `cosign verify`, then upgrade without the operator")
@@ -84,7 +85,7 @@ fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) ->
              IMAGE with {image}@sha256:DIGEST"
         )
     };
-    if cluster.spec.verifies_images {
+    if cluster.verifies_images() {
         run = waiving(waiving(run, CHECK), CheckId::ImageVerification);
     }
     NextStep::run(description, UpgradeLine::to_start(&run, &cluster.reference))

@@ -15,9 +15,9 @@ mod version_data;
 mod waivers;
 mod workload;
 
-use super::{Intent, check, evaluate};
 use std::time::Duration;
 
+use super::{Intent, check, evaluate};
 use crate::{
     decide::{
         example::{Example, image, start},
@@ -32,10 +32,10 @@ use crate::{
             finding::{Finding, Verdict},
             waiver::Waiver,
         },
-        cluster::OperationLock,
         evidence::Evidence,
         fact::Fact,
         kubernetes::{service::Service, workload::UpdateStrategy},
+        operation_lock::OperationLock,
         run::{action::Action, record::RunRecord},
         survey::{DryRun, Login, Permission, Survey},
     },
@@ -205,18 +205,18 @@ fn each_access_or_cluster_resource_fault_fails_the_matching_check() {
                 message: "prohibited".to_owned(),
             };
         }),
-        ("cluster.exists", |f| f.world.cluster().deleting = true),
+        ("cluster.exists", |f| f.world.operator().deleting = true),
         ("cluster.initialized", |f| {
-            f.world.cluster().status.initialized = false;
+            f.world.operator().status.initialized = false;
         }),
         ("cluster.profile-set", |f| {
-            f.world.cluster().spec.profile = None;
+            f.world.operator().spec.profile = None;
         }),
         ("cluster.strategy", |f| {
-            f.world.cluster().spec.blue_green = true;
+            f.world.operator().spec.blue_green = true;
         }),
         ("cluster.operation-lock", |f| {
-            f.world.cluster().status.operation_lock = Some(OperationLock {
+            f.world.operator().status.operation_lock = Some(OperationLock {
                 operation: "Backup".to_owned(),
                 holder: "openbaocluster/backup".to_owned(),
                 message: None,
@@ -224,16 +224,16 @@ fn each_access_or_cluster_resource_fault_fails_the_matching_check() {
             });
         }),
         ("cluster.unfinished-upgrade", |f| {
-            f.world.cluster().status.blue_green = Some(BlueGreenStatus {
+            f.world.operator().status.blue_green = Some(BlueGreenStatus {
                 phase: Some(BlueGreenPhase::Syncing),
                 ..BlueGreenStatus::default()
             });
         }),
         ("cluster.break-glass", |f| {
-            f.world.cluster().status.break_glass = true;
+            f.world.operator().status.break_glass = true;
         }),
         ("backup.snapshot", |f| {
-            f.world.cluster().spec.pre_upgrade_snapshot = true;
+            f.world.operator().spec.pre_upgrade_snapshot = true;
             f.intent.waivers = vec![Waiver::AcceptOneWay];
         }),
     ];

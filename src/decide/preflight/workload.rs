@@ -33,8 +33,7 @@ fn unscaled(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     );
     let finding = Finding::fail(CheckId::WorkloadStatefulset, message);
     let cluster = preflight.survey.observed.cluster.known();
-    let Some(paused) = cluster.filter(|it| it.spec.paused == Some(true) && !preflight.resuming)
-    else {
+    let Some(paused) = cluster.filter(|it| it.is_paused() && !preflight.resuming) else {
         return finding.remedy("Wait for the scaling to finish");
     };
     let reference = &paused.reference;
@@ -58,7 +57,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     }
     let coloured = preflight.run.kind().changes_membership();
     let cluster = preflight.survey.observed.cluster.known();
-    let has_colours = cluster.is_some_and(|cluster| cluster.spec.blue_green);
+    let has_colours = cluster.is_some_and(|cluster| cluster.uses_blue_green());
     if coloured && preflight.resuming && workload.replicas == 0 {
         return Finding::pass(ID, format!("{} is being removed", workload.name));
     }

@@ -72,10 +72,10 @@ pub(super) fn uses_raft(view: &View) -> Result<(), Refusal> {
 /// state is unknown.
 pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
     let name = &cluster.reference;
-    let lock = cluster.status.operation_lock.as_ref();
+    let lock = cluster.lock();
     if let Some((why, steps)) = migration::obstacle(cluster) {
         Err(Refusal::new(why).steps(steps))
-    } else if cluster.deleting {
+    } else if cluster.is_deleting() {
         Err(Refusal::new(format!("{name} is being deleted")))
     } else if let Fact::Unknown(why) = &cluster.run {
         Err(Refusal::new(format!(
@@ -90,7 +90,10 @@ pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
     } else if lock.is_some_and(|lock| !lock.may_be_taken_over()) {
         Err(Refusal::new("the operator is restoring a snapshot")
             .steps(restore_lock::release_steps(cluster)))
-    } else if let Some(origin) = &cluster.ownership_marks.restore_origin {
+    } else if let Some(origin) = cluster
+        .operator()
+        .and_then(|it| it.ownership_marks.restore_origin.as_ref())
+    {
         Err(Refusal::new(format!(
             "{name} was created by a restore ({origin}), so admission denies pausing its operator"
         ))

@@ -5,10 +5,9 @@
 use super::{View, checks};
 use crate::model::{
     advice::{command::Command, next_step::NextStep},
-    cluster::{Cluster, RoleBinding},
-};
-use crate::model::{
     assessment::ProblemId,
+    cluster::Cluster,
+    operator::spec::RoleBinding,
     repair::{Contents, CurrentMounts, Volume},
 };
 
@@ -51,7 +50,9 @@ pub(super) fn of(snapshot: &Contents, view: &View) -> Origin {
 /// are done, the operator cannot log in, and its next rollout stalls without an error. `before` is the view
 /// from before the restore.
 pub(crate) fn rebind_roles(snapshot: &Contents, cluster: &Cluster, before: &View) -> Vec<NextStep> {
-    let bindings = &cluster.spec.role_bindings;
+    let bindings = cluster
+        .operator()
+        .map_or(&[][..], |it| &it.spec.role_bindings);
     if bindings.is_empty() || of(snapshot, before) == Origin::Own {
         return Vec::new();
     }

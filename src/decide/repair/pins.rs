@@ -306,7 +306,7 @@ pub(super) fn image(expected: Option<&String>, set: &Workload, view: &View) -> R
     let server = view.servers.known().and_then(|it| it.first());
     Err(match cluster.template_owner() {
         // By the time that the user acts, the new version may have led.
-        _ if cluster.platform().has_user_template()
+        _ if cluster.has_user_template()
             && set.is_rolling()
             && !set.pods.iter().any(|it| pod_failure::class(it).is_some()) =>
         {

@@ -19,7 +19,6 @@ use crate::{
         run_choice::Refusal,
     },
     model::{
-        cluster::OperationLock,
         config::{
             server_config::{Gap, ServerConfig},
             setting::SealSetting,
@@ -27,6 +26,7 @@ use crate::{
         },
         evidence::Evidence,
         kubernetes::workload::{ContainerState, UpdateStrategy},
+        operation_lock::OperationLock,
         repair::{
             ClaimState, Contents, Goal, Marker, Method, MountIds, Repair, Request, SealKey,
             Snapshot, SnapshotMember, Step, Usage,
@@ -263,7 +263,7 @@ impl Case {
     /// The record of a repair that has reached the first step of this kind.
     fn at(&mut self, is_it: fn(&Step) -> bool) -> Repair {
         let repair = self.plan(None).expect("a plan");
-        self.world.cluster().spec.paused = Some(true);
+        self.world.operator().spec.paused = Some(true);
         Repair {
             done: repair.steps.iter().position(is_it).expect("the step"),
             ..repair
@@ -314,12 +314,12 @@ fn no_repair_starts_while_something_else_changes_the_cluster() {
         assert_refusals(
             case,
             &[
-                ("being deleted", |it| it.world.cluster().deleting = true),
+                ("being deleted", |it| it.world.operator().deleting = true),
                 ("run record", |it| {
                     it.world.cluster().run = Fact::not_read("newer");
                 }),
                 ("is restoring", |it| {
-                    it.world.cluster().status.operation_lock = Some(lock("Restore"));
+                    it.world.operator().status.operation_lock = Some(lock("Restore"));
                 }),
                 ("read replicas are unknown", |it| {
                     it.world.observed.read_replicas = Fact::not_read(String::new());
@@ -429,7 +429,7 @@ fn a_snapshot_is_restored_only_if_every_restarted_server_can_use_it() {
                     it.servers[1].next.cluster_address = Some("https://POD_IP:8201".to_owned());
                 }),
                 ("operation lock", |it| {
-                    it.world.cluster().status.operation_lock = Some(lock("Backup"));
+                    it.world.operator().status.operation_lock = Some(lock("Backup"));
                 }),
                 ("upgrade is unfinished", Case::upgrading),
             ],
@@ -622,7 +622,7 @@ fn no_pod_is_deleted_once_the_preconditions_of_the_repair_no_longer_hold() {
     let changes: [(Setup, Change); 4] = [
         (member, |it| it.world.down(1)),
         (member, |it| it.world.lead(2)),
-        (member, |it| it.world.cluster().spec.paused = None),
+        (member, |it| it.world.operator().spec.paused = None),
         (quorum, |it| it.raft(2).is_self = true),
     ];
     for (case, change) in changes {

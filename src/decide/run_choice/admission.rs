@@ -96,7 +96,7 @@ fn must_stay_on<'a>(
 
 fn step_to_return_to(version: Option<&Version>, beginning: &Beginning<'_>) -> NextStep {
     let name = version.map_or_else(|| "VERSION".to_owned(), ToString::to_string);
-    if beginning.cluster.platform().has_user_template() {
+    if beginning.cluster.has_user_template() {
         let mut step = beginning.step_to_change_image(name);
         step.description
             .insert_str(0, "Do not downgrade the servers. ");

@@ -44,7 +44,7 @@ pub(super) fn choose_run(
                 image,
                 options,
             } => begin_run(version, image.as_deref(), *options, beginning),
-            ColourGoal::Rollback if beginning.cluster.status.operation_lock.is_none() => {
+            ColourGoal::Rollback if beginning.cluster.lock().is_none() => {
                 Err(super::refusal::nothing_to_roll_back(
                     &beginning.cluster.reference,
                     Downgrade::Denied,
@@ -161,7 +161,7 @@ pub(super) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
     let error = Refusal::new("this cluster has no unfinished upgrade");
     let reference = &cluster.reference;
     let start = Command::baoctl(upgrade_subcommand(cluster), reference).words("--to VERSION");
-    let lock = cluster.status.operation_lock.as_ref();
+    let lock = cluster.lock();
     let Some(lock) = lock.filter(|lock| lock.is_baoctl()) else {
         return error.run("To start one", start);
     };
@@ -183,7 +183,7 @@ pub(super) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
 
 /// Whether the removal of blue has begun.
 fn is_removing_blue(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
-    let status = beginning.cluster.status.blue_green.as_ref();
+    let status = beginning.cluster.blue_green();
     status.is_some_and(|status| status.removes_blue(&colours.green))
 }
 
@@ -210,7 +210,7 @@ fn refuse_stop_after_promotion(
 
 /// Whether the stored phase shows that green's promotion has started.
 pub(super) fn is_promoting(beginning: &Beginning<'_>) -> bool {
-    let status = beginning.cluster.status.blue_green.as_ref();
+    let status = beginning.cluster.blue_green();
     let phase = status.and_then(|status| status.phase.as_ref());
     phase.is_some_and(|phase| {
         !matches!(
@@ -246,7 +246,7 @@ fn begin_run(
 ) -> Result<RunChoice, Refusal> {
     let cluster = beginning.cluster;
     let refused = |text: String| Refusal::new(text);
-    if !cluster.spec.blue_green {
+    if !cluster.uses_blue_green() {
         return Err(refused(
             "spec.upgrade.strategy is not BlueGreen, and baoctl does not change it".to_owned(),
         )
@@ -286,13 +286,14 @@ pub(super) fn plan_blue_green(
     options: ColourOptions,
     cluster: &Cluster,
 ) -> Result<BlueGreenRun, Refusal> {
-    let blue = cluster.status.blue_revision().cloned().ok_or_else(|| {
-        Refusal::new(
-            "the serving StatefulSet is unknown: status.blueGreen does not name it, and the \
-             cluster does not have exactly one",
-        )
-    })?;
-    let spec = &cluster.spec.blue_green_spec;
+    let (blue, operator) =
+        (cluster.blue_revision().cloned().zip(cluster.operator())).ok_or_else(|| {
+            Refusal::new(
+                "the serving StatefulSet is unknown: status.blueGreen does not name it, and the \
+                 cluster does not have exactly one",
+            )
+        })?;
+    let spec = &operator.spec.blue_green_spec;
     let min_sync = match &spec.min_sync_duration {
         Fact::Known(duration) => *duration,
         Fact::Unknown(why) => {
@@ -335,7 +336,7 @@ mod tests {
         let mut run = world.run.clone();
         run.blue_green = Some(blue_green_run(revision("2.6.2"), revision("2.7.2")));
         let mut chosen_in = |phase: BlueGreenPhase| {
-            world.cluster().status.blue_green = Some(BlueGreenStatus {
+            world.operator().status.blue_green = Some(BlueGreenStatus {
                 phase: Some(phase),
                 ..BlueGreenStatus::default()
             });

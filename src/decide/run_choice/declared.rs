@@ -27,13 +27,13 @@ pub(crate) enum Stage {
 /// The stage of an upgrade that baoctl has not recorded. Returns `None` if the cluster is idle, has
 /// a run record, or has no operator.
 pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> {
-    if !cluster.platform().is_reconciled() || cluster.run != Fact::Known(None) {
+    if !cluster.is_reconciled() || cluster.run != Fact::Known(None) {
         return None;
     }
     // Also compare the pods with the template: the status does not show a rollout that changes only
     // the image.
     let is_rolling_out =
-        !cluster.spec.blue_green && observed.voters.known().is_some_and(has_pod_of_other_image);
+        !cluster.uses_blue_green() && observed.voters.known().is_some_and(has_pod_of_other_image);
     if cluster.operator_upgrade().is_some() || is_rolling_out || cluster.is_locked_for_upgrade() {
         return Some(Stage::Started);
     }
@@ -54,7 +54,7 @@ pub(super) fn command(
 }
 
 pub(crate) fn downtime_flag(cluster: &Cluster) -> Option<&'static str> {
-    (cluster.spec.replicas <= 2 && !cluster.spec.blue_green).then_some("--allow-downtime")
+    (cluster.spec.replicas <= 2 && !cluster.uses_blue_green()).then_some("--allow-downtime")
 }
 
 /// The image of `spec.version`, if `spec.image` was left at an older version. It is a placeholder if it
@@ -74,7 +74,7 @@ pub(crate) fn command_to_finish(cluster: &Cluster, observed: &Observation) -> Co
             .args(downtime_flag(cluster))
     };
     match corrected_image(cluster, observed) {
-        Some(image) if !cluster.spec.blue_green => start("upgrade rolling")
+        Some(image) if !cluster.uses_blue_green() => start("upgrade rolling")
             .flag("--to", &cluster.spec.version)
             .flag("--image", image),
         _ => start("resume"),
@@ -100,7 +100,7 @@ pub(super) fn is_same_image(running: &str, declared: &str) -> bool {
 
 /// Whether the spec names another version or image than the one that runs.
 pub(super) fn spec_has_other_target(cluster: &Cluster, observed: &Observation) -> bool {
-    let Some(current) = cluster.status.current_version.as_deref() else {
+    let Some(current) = cluster.current_version.as_deref() else {
         return false;
     };
     let is_current = current
@@ -115,14 +115,14 @@ fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
         return false;
     };
     let is_other = |image: &str| !is_same_image(image, declared);
-    if !spec.blue_green {
+    if !cluster.uses_blue_green() {
         return voters.image.as_deref().is_some_and(is_other);
     }
     // Compare the pods' images, because the operator may already have written `spec.image` into
     // blue's template.
     let revision = cluster.declared_revision();
     let mut images = voters.pods.iter().filter_map(|pod| pod.image.as_deref());
-    cluster.status.blue_revision() != Some(&revision) && images.any(is_other)
+    cluster.blue_revision() != Some(&revision) && images.any(is_other)
 }
 
 /// Whether only a restart applies a StatefulSet's template. Each blue/green upgrade leaves the pods on an older
@@ -130,8 +130,8 @@ fn has_new_image(cluster: &Cluster, observed: &Observation) -> bool {
 /// a new image, which needs an upgrade, and a blue whose Service selects the revision of its present pods.
 pub(crate) fn awaits_restart(observed: &Observation, set: &Workload) -> bool {
     observed.cluster.known().is_some_and(|cluster| {
-        let blue = cluster.status.blue_revision();
-        let is_left = if cluster.spec.blue_green {
+        let blue = cluster.blue_revision();
+        let is_left = if cluster.uses_blue_green() {
             set.strategy == UpdateStrategy::OnDelete
                 && blue.is_some_and(|it| it.controller_revision().is_none())
         } else {

@@ -27,14 +27,6 @@ pub(crate) mod unattended;
 mod unfinished;
 pub(crate) mod work;
 
-pub use self::{
-    choice::RunChoice,
-    goal::{ColourGoal, ColourOptions, Goal},
-    new_run::Beginning,
-    pause::pause_to_end,
-    refusal::Refusal,
-};
-
 pub(crate) use self::{
     blue_green::has_votes as green_has_votes,
     new_run::upgrade_subcommand,
@@ -42,7 +34,13 @@ pub(crate) use self::{
     target_image::swap_tag,
     template::is_fully_ready,
 };
-
+pub use self::{
+    choice::RunChoice,
+    goal::{ColourGoal, ColourOptions, Goal},
+    new_run::Beginning,
+    pause::pause_to_end,
+    refusal::Refusal,
+};
 use super::{
     diagnosis::another_target,
     facts::{storage_advice, storage_type},
@@ -120,10 +118,10 @@ pub(crate) fn choose_on_any_storage(
             Ok(choose_under_operator(goal, Some(&run), beginning)?.into_new_run())
         }
         Some(_) => match goal {
-            Goal::Colours(ColourGoal::Promote { .. }) if cluster.spec.blue_green => {
+            Goal::Colours(ColourGoal::Promote { .. }) if cluster.uses_blue_green() => {
                 Err(take_over::refuse_without_flag(beginning, "upgrade promote"))
             }
-            Goal::Colours(ColourGoal::Abort) if cluster.spec.blue_green => {
+            Goal::Colours(ColourGoal::Abort) if cluster.uses_blue_green() => {
                 Err(take_over::refuse_without_flag(beginning, "upgrade abort"))
             }
             Goal::Colours(ColourGoal::Abort | ColourGoal::Rollback) => Err(

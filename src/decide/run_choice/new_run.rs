@@ -69,7 +69,7 @@ impl Beginning<'_> {
     }
 
     pub(super) fn current_version(&self) -> Result<Version, Refusal> {
-        if let Some(current) = self.cluster.status.current_version.as_deref() {
+        if let Some(current) = self.cluster.current_version.as_deref() {
             return parse_version("status.currentVersion", current);
         }
         // An operator that was paused right after the installation has not written it yet.
@@ -156,13 +156,12 @@ impl Beginning<'_> {
             _ => cluster.spec.image.clone().or_else(|| old_image(observed)),
         };
         // The template has the operator's choice. Admission can give the pods another repository.
-        let default_repository =
-            if cluster.platform().is_reconciled() && cluster.spec.image.is_none() {
-                (observed.voters.known())
-                    .and_then(|it| Some(repository(it.image.as_deref()?).to_owned()))
-            } else {
-                None
-            };
+        let default_repository = if cluster.is_reconciled() && cluster.spec.image.is_none() {
+            (observed.voters.known())
+                .and_then(|it| Some(repository(it.image.as_deref()?).to_owned()))
+        } else {
+            None
+        };
         let superseded = declared.filter(|it| *it != from && *it != version);
         RunRecord {
             from_image,
@@ -191,8 +190,8 @@ impl Beginning<'_> {
 }
 
 /// The subcommand that matches the cluster's `spec.upgrade.strategy`.
-pub(crate) const fn upgrade_subcommand(cluster: &Cluster) -> &'static str {
-    if cluster.spec.blue_green {
+pub(crate) fn upgrade_subcommand(cluster: &Cluster) -> &'static str {
+    if cluster.uses_blue_green() {
         "upgrade bluegreen"
     } else {
         "upgrade rolling"

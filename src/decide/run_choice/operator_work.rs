@@ -9,14 +9,12 @@ use crate::{
         facts::pod_failure,
         operator::{
             acceptance::SILENCE,
-            reconciliation::{has_applied, has_seen, unpaused},
+            reconciliation::{has_applied, has_seen, last_error, unpaused},
         },
     },
     model::{
-        cluster::{ControllerError, OperationLock},
-        fact::Fact,
-        kubernetes::workload::Workload,
-        observation::Observation,
+        fact::Fact, kubernetes::workload::Workload, observation::Observation,
+        operation_lock::OperationLock, operator::status::ControllerError,
     },
 };
 
@@ -37,9 +35,7 @@ pub(crate) struct OperatorWork {
 pub(crate) fn under_way(observed: &Observation) -> Option<OperatorWork> {
     let cluster = observed.cluster.known()?;
     let stage = declared::stage(cluster, observed);
-    if !cluster.platform().is_reconciled()
-        || cluster.run != Fact::Known(None)
-        || stage == Some(Stage::Started)
+    if !cluster.is_reconciled() || cluster.run != Fact::Known(None) || stage == Some(Stage::Started)
     {
         return None;
     }
@@ -57,12 +53,12 @@ pub(crate) fn under_way(observed: &Observation) -> Option<OperatorWork> {
     if !is_unpaused {
         return None;
     }
-    if (cluster.status.operation_lock.as_ref()).is_some_and(OperationLock::is_for_backup) {
+    if (cluster.lock()).is_some_and(OperationLock::is_for_backup) {
         return Some(work("finish a backup", 0));
     }
     let is_behind = has_applied(observed.voters.known()?, cluster.generation) == Some(false);
     // The operator retries after an error without a reason, such as a conflict between its own writes.
-    let error = cluster.status.workload_error.as_ref();
+    let error = last_error(cluster);
     let may_succeed = error.is_none_or(|it| it.reason == ControllerError::UNNAMED);
     (is_behind && stage.is_none() && may_succeed).then(|| work("apply the spec", 0))
 }

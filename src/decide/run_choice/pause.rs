@@ -46,7 +46,7 @@ pub fn pause_to_end(
         let refusal = Refusal::new(format!("the cluster was paused by {request}"));
         return Err(anyway(refusal.hint("Ask that user to end the pause")));
     }
-    let lock = cluster.status.operation_lock.as_ref();
+    let lock = cluster.lock();
     match lock.filter(|lock| !lock.is_operators() && !by_name) {
         None => Ok(Some(request.clone())),
         Some(lock) => Err(anyway(
@@ -72,7 +72,7 @@ pub(crate) fn refuse_to_unpause(cluster: &Cluster, templates: &[String]) -> Resu
     if !unpauses(cluster) {
         return Ok(());
     }
-    let current = cluster.status.current_version.as_deref();
+    let current = cluster.current_version.as_deref();
     let has_image = templates.is_empty() || templates.iter().any(|it| is_rendered(cluster, it));
     let has_version = current.is_none_or(|it| is_same_version(it, &spec.version));
     if has_image && (has_version || continues_reversibly(cluster)) {
@@ -110,7 +110,9 @@ pub(crate) fn refuse_doubtful_spec(
     ];
     let field = (doubtful.into_iter())
         .find(|(field, is_fatal)| *is_fatal || has_no_spare && pending.fields.contains(*field));
-    let has_leader = (cluster.status.active_leader.as_ref()).is_some_and(|it| !it.is_empty());
+    let has_leader = (cluster.operator())
+        .and_then(|it| it.status.active_leader.as_ref())
+        .is_some_and(|it| !it.is_empty());
     if !has_leader || !unpauses(cluster) {
         return Ok(());
     }
@@ -130,9 +132,7 @@ pub(crate) fn refuse_doubtful_spec(
 
 /// Whether the end of the pause lets an operator reconcile again.
 fn unpauses(cluster: &Cluster) -> bool {
-    cluster.platform().is_reconciled()
-        && cluster.spec.paused == Some(true)
-        && cluster.paused_without_request() != Some(true)
+    cluster.is_reconciled() && cluster.is_paused() && cluster.paused_without_request() != Some(true)
 }
 
 /// The command that upgrades to what the spec declares.
@@ -165,8 +165,7 @@ fn is_rendered(cluster: &Cluster, template: &str) -> bool {
 
 /// Whether the operator has started the declared upgrade, and the cluster can return from it.
 fn continues_reversibly(cluster: &Cluster) -> bool {
-    let (Some(from), Some(to)) = (&cluster.status.current_version, cluster.operator_upgrade())
-    else {
+    let (Some(from), Some(to)) = (&cluster.current_version, cluster.operator_upgrade()) else {
         return false;
     };
     match (from.parse(), to.parse()) {
@@ -187,7 +186,7 @@ mod tests {
     };
 
     fn paused(mut cluster: Cluster) -> Cluster {
-        cluster.spec.paused = Some(true);
+        cluster.operated().spec.paused = Some(true);
         cluster.pause_requested = Some(PauseRequest {
             by: "jane".to_owned(),
             at: "2026-11-28T12:00:00Z".parse().expect("a time"),
@@ -209,7 +208,7 @@ mod tests {
             (None, "2.7.2", None, false),
         ] {
             let mut cluster = paused(Example::three("2.6.1").cluster().clone());
-            cluster.status.current_version = current.map(str::to_owned);
+            cluster.current_version = current.map(str::to_owned);
             cluster.spec.version = version.to_owned();
             cluster.spec.image = declared.map(image);
             let verdict = refuse_to_unpause(&cluster, &[image("2.6.1")]);
@@ -229,7 +228,7 @@ mod tests {
         ] {
             let mut cluster = paused(Example::three("2.6.1").cluster().clone());
             cluster.spec.replicas = replicas;
-            cluster.status.active_leader = leader.map(str::to_owned);
+            cluster.operated().status.active_leader = leader.map(str::to_owned);
             let pending = PendingSpec {
                 fields: [field.to_owned()].into(),
                 changes_seal,
@@ -249,7 +248,12 @@ mod tests {
         ] {
             let mut world = Example::under_way("2.6.2", Order::LeaderLast);
             let mut cluster = paused(world.cluster().clone());
-            let upgrade = cluster.status.upgrade.as_mut().expect("an upgrade");
+            let upgrade = cluster
+                .operated()
+                .status
+                .upgrade
+                .as_mut()
+                .expect("an upgrade");
             upgrade.target_version = started.to_owned();
             cluster.spec.version = declared.to_owned();
             cluster.spec.image = Some(image(declared));

@@ -1,15 +1,17 @@
 //! The reasons for refusing a command before a run starts.
 
-use crate::decide::diagnosis::restore_path;
-use crate::model::{
-    advice::{
-        command::Command,
-        next_step::{self, NextStep},
+use crate::{
+    decide::diagnosis::restore_path,
+    model::{
+        advice::{
+            command::Command,
+            next_step::{self, NextStep},
+        },
+        cluster::Cluster,
+        names::ClusterRef,
+        run::record::RunRecord,
+        version::Version,
     },
-    cluster::Cluster,
-    names::ClusterRef,
-    run::record::RunRecord,
-    version::Version,
 };
 
 /// Why a command is refused, and what to do about it.
@@ -96,9 +98,10 @@ pub(super) fn parse_version(what: &str, text: &str) -> Result<Version, Refusal> 
 pub(super) fn remove_record_command(cluster: &Cluster) -> Command {
     let name = &cluster.reference.name;
     let annotate = Command::kubectl(&cluster.reference.namespace, "annotate");
-    let command = match cluster.chart {
-        Some(_) => annotate.arg("lease").arg(format!("baoctl-{name}")),
-        None => annotate.arg("openbaocluster").arg(name),
+    let command = if cluster.has_run_on_lease() {
+        annotate.arg("lease").arg(format!("baoctl-{name}"))
+    } else {
+        annotate.arg("openbaocluster").arg(name)
     };
     command.arg(format!("{}-", RunRecord::ANNOTATION))
 }

@@ -6,16 +6,19 @@ use super::{
     pause::declared_upgrade,
     refusal::{Refusal, parse_version, unfinished_run},
 };
-use crate::decide::facts::versions::is;
-use crate::model::{
-    advice::next_step::NextStep,
-    cluster::Cluster,
-    kubernetes::workload::{Pod, Workload},
-    names::{ClusterRef, Pool},
-    observation::Observation,
-    run::record::RunRecord,
-    server::node::NodeView,
-    version::Version,
+use crate::{
+    decide::facts::versions::is,
+    model::{
+        advice::next_step::NextStep,
+        cluster::Cluster,
+        kubernetes::workload::{Pod, Workload},
+        names::{ClusterRef, Pool},
+        observation::Observation,
+        operator::status::upgrade_status,
+        run::record::RunRecord,
+        server::node::NodeView,
+        version::Version,
+    },
 };
 
 /// Refuses `--restart` while an upgrade is unfinished.
@@ -49,14 +52,14 @@ pub(super) fn new_record(
         ))
     })?;
     let asked = &cluster.spec.version;
-    let running = cluster.status.current_version.as_ref().unwrap_or(asked);
+    let running = cluster.current_version.as_ref().unwrap_or(asked);
     // An image pinned by digest does not show its version, so fall back to what a server reports.
     let told = observed.nodes.values().find_map(NodeView::version);
     let version = match (version, running.parse::<Version>(), told) {
         (Some(version), ..) | (_, Err(_), Some(version)) => version.clone(),
         _ => parse_version("the running version", running)?,
     };
-    if cluster.platform().is_reconciled() && !is(asked, &version) {
+    if cluster.is_reconciled() && !is(asked, &version) {
         let why = format!(
             "the spec declares {asked}, but the servers run {version}. No pod has been restarted"
         );
@@ -91,14 +94,14 @@ fn all_pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
 
 /// Describes the upgrade or rollout that is in progress or unfinished, if there is one.
 fn describe_unfinished_rollout(cluster: &Cluster, observed: &Observation) -> Option<String> {
-    if let Some(upgrade) = &cluster.status.upgrade {
+    if let Some(upgrade) = upgrade_status(cluster) {
         let from = &upgrade.from_version;
         let to = &upgrade.target_version;
         return Some(format!(
             "the operator's upgrade from {from} to {to} is unfinished"
         ));
     }
-    let colours = cluster.status.blue_green.as_ref();
+    let colours = cluster.blue_green();
     if colours.is_some_and(|colours| !colours.is_idle()) {
         return Some("a blue/green upgrade is unfinished".to_owned());
     }
@@ -117,8 +120,10 @@ fn describe_unfinished_rollout(cluster: &Cluster, observed: &Observation) -> Opt
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::example::Example;
-    use crate::decide::run_choice::{Goal, RunChoice, choose};
+    use crate::decide::{
+        example::Example,
+        run_choice::{Goal, RunChoice, choose},
+    };
 
     fn new_record(world: &Example) -> Result<RunChoice, Refusal> {
         choose(&Goal::Restart, &world.beginning())
@@ -140,7 +145,7 @@ mod tests {
     #[test]
     fn a_restart_uses_the_server_version_if_the_status_version_is_unknown() {
         let mut world = Example::three("2.7.2");
-        world.cluster().status.current_version = Some("unknown".to_owned());
+        world.cluster().current_version = Some("unknown".to_owned());
         let Ok(RunChoice::Run { run, .. }) = new_record(&world) else {
             panic!("no run");
         };
@@ -167,7 +172,7 @@ mod tests {
     fn a_restart_is_refused_during_an_unfinished_operator_upgrade() {
         let mut world = Example::three("2.7.2");
         let mut other = Example::under_way("2.6.2", crate::model::run::intent::Order::LeaderLast);
-        world.cluster().status.upgrade = other.cluster().status.upgrade.take();
+        world.operator().status.upgrade = other.operator().status.upgrade.take();
         let refusal = new_record(&world).expect_err("a refusal");
         assert!(refusal.message.contains("is unfinished"), "{refusal:?}");
     }

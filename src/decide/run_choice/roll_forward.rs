@@ -18,7 +18,7 @@ pub(super) fn reverse_rollback(
     beginning: &Beginning<'_>,
 ) -> Option<RunRecord> {
     run.abandoned.as_ref().filter(|left| *left == version)?;
-    let status = beginning.cluster.status.blue_green.as_ref();
+    let status = beginning.cluster.blue_green();
     let colours = run.blue_green.as_ref();
     let goes = colours.filter(|run| status.is_some_and(|it| it.removes_blue(&run.green)));
     let observed = beginning.observed;

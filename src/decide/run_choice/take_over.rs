@@ -23,6 +23,7 @@ use crate::{
             revision::Revision,
             status::BlueGreenPhase,
         },
+        operator::status::upgrade_status,
         run::record::RunRecord,
         server::node::NodeView,
         version::Version,
@@ -37,7 +38,7 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
     let Beginning {
         cluster, observed, ..
     } = *beginning;
-    let from = match &cluster.status.upgrade {
+    let from = match upgrade_status(cluster) {
         Some(upgrade) => parse_version("status.upgrade.fromVersion", &upgrade.from_version)?,
         None => beginning.current_version()?,
     };
@@ -53,7 +54,7 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
     let image = image.or_else(|| observed.voters.known()?.image.clone());
     let mut run = beginning.run(from, to, image.unwrap_or_default());
     run.took_over = true;
-    if cluster.spec.blue_green {
+    if cluster.uses_blue_green() {
         blue_green_record(run, beginning)
     } else {
         Ok(rolling_record(run, beginning))
@@ -64,7 +65,7 @@ pub(crate) fn record(beginning: &Beginning<'_>) -> Result<RunRecord, Refusal> {
 /// the run as a rollback.
 fn rolling_record(mut run: RunRecord, beginning: &Beginning<'_>) -> RunRecord {
     if run.target.version == run.from {
-        let upgrade = beginning.cluster.status.upgrade.as_ref();
+        let upgrade = upgrade_status(beginning.cluster);
         let published = upgrade.and_then(|upgrade| upgrade.target_version.parse().ok());
         let running = beginning.observed.nodes.values();
         let versions = running.filter_map(NodeView::version).cloned();
@@ -81,7 +82,7 @@ fn blue_green_record(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<Ru
         cluster, observed, ..
     } = *beginning;
     let spec = &cluster.spec;
-    let status = cluster.status.blue_green.clone().unwrap_or_default();
+    let status = cluster.blue_green().cloned().unwrap_or_default();
     let declared = cluster.declared_revision();
     let green = status.green_revision.clone();
     let green = green.unwrap_or_else(|| declared.clone());
@@ -123,7 +124,7 @@ fn blue_green_rollback_record(
     mut colours: BlueGreenRun,
     beginning: &Beginning<'_>,
 ) -> RunRecord {
-    let status = beginning.cluster.status.blue_green.as_ref();
+    let status = beginning.cluster.blue_green();
     let image = status.and_then(|status| status.blue_image.as_deref());
     let image = image
         .filter(|image| *image != run.target.image)
@@ -168,7 +169,7 @@ fn take_target_from_green(run: &mut RunRecord, green: &Revision, beginning: &Beg
 /// The refusal of a command that would change the operator's upgrade without `--take-over`.
 pub(super) fn refuse_without_flag(beginning: &Beginning<'_>, subcommand: &'static str) -> Refusal {
     let cluster = beginning.cluster;
-    let from = cluster.status.current_version.as_deref();
+    let from = cluster.current_version.as_deref();
     let to = cluster.operator_upgrade().unwrap_or(&cluster.spec.version);
     let purpose = match (subcommand, from) {
         ("upgrade abort" | "upgrade rollback", Some(from)) => {

@@ -114,7 +114,7 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
             cluster.reference
         ))
     };
-    if cluster.spec.paused == Some(true)
+    if cluster.is_paused()
         && paused_before(cluster) == Some(true)
         && !policy.ends_any_pause
         && !cluster.has_unfinished_repair()
@@ -125,7 +125,7 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
     }
     // A pipeline pauses only to keep Kubernetes or the operator from replacing the pods.
     let is_for_pipelines =
-        !cluster.platform().has_user_template() || set.is_some_and(|it| it.partition().is_some());
+        !cluster.has_user_template() || set.is_some_and(|it| it.partition().is_some());
     if let Some(pause) = &cluster.pause_requested
         && !policy.ends_any_pause
         && !(is_for_pipelines && pause.by == beginning.user)
@@ -161,7 +161,7 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
 /// An operator that is unpaused performs a pending upgrade itself, without baoctl's checks.
 fn to_unpause(cluster: &Cluster) -> Vec<NextStep> {
     let reference = &cluster.reference;
-    let is_pending = cluster.status.current_version.as_ref() != Some(&cluster.spec.version)
+    let is_pending = cluster.current_version.as_ref() != Some(&cluster.spec.version)
         || cluster.run != Fact::Known(None);
     let upgrade = is_pending.then(|| {
         NextStep::run(
@@ -191,7 +191,7 @@ pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
     let servers = facts.evidence.servers();
     let run = observed.recorded_run()?;
     let halt = current_halt(run, facts.released_at?);
-    let (reason, message) = if cluster.platform().has_user_template() {
+    let (reason, message) = if cluster.has_user_template() {
         let halt = halt?;
         let is_kept = run.target.revision.as_ref()
             == Some(&observed.voters.known()?.update_revision)
@@ -203,17 +203,16 @@ pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
         (&halt.reason, &halt.message)
     } else {
         // An earlier release has only set this condition, which the operator resets after any edit.
-        let halt = cluster.status.condition("Degraded")?;
-        let is_kept = halt.status == "True"
-            && HaltReason::named(&halt.reason).is_some()
+        let (reason, message) = cluster.published_failure()?;
+        let is_kept = HaltReason::named(reason).is_some()
             && another_target::corrected_spec(run, observed).is_none();
-        is_kept.then_some((&halt.reason, &halt.message))?
+        is_kept.then_some((reason, message))?
     };
     let has_ended = |reason| match reason {
         // The template or the spec is the run's again.
         HaltReason::TargetChanged => {
             later_commit::has_same_servers(run, observed)
-                && (cluster.platform().has_user_template() || asks_for_target(run, cluster))
+                && (cluster.has_user_template() || asks_for_target(run, cluster))
         }
         _ => has_recovered(reason, observed),
     };

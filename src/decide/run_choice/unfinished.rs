@@ -16,8 +16,9 @@ use crate::{
         steps::cr_only,
     },
     model::{
-        cluster::{Cluster, OperationLock},
+        cluster::Cluster,
         fact::Fact,
+        operation_lock::OperationLock,
         run::{intent::DriverChange, record::RunRecord, upgrade_line::UpgradeLine},
     },
 };
@@ -79,6 +80,6 @@ pub(super) fn choose_run(
 }
 
 fn is_locked_by_baoctl(cluster: &Cluster) -> bool {
-    let lock = cluster.status.operation_lock.as_ref();
+    let lock = cluster.lock();
     lock.is_some_and(OperationLock::is_baoctl)
 }

@@ -44,7 +44,8 @@ impl PodDeletion {
             let set = observed.workload(*pool);
             set.map_or_default(|it| released_by(it, to))
         };
-        let is_upgrading = (observed.cluster.known()).is_some_and(|it| it.status.upgrade.is_some());
+        let is_upgrading =
+            (observed.cluster.known()).is_some_and(|it| it.rolling_upgrade().is_some());
         let pods = match action {
             Action::Release {
                 pool,

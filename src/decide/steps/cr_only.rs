@@ -33,12 +33,12 @@ pub(crate) fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'sta
     if voters.is_some_and(|voters| old(voters).is_empty()) {
         // No old pod remains for the operator to replace.
         None
-    } else if cluster.operator.finishes_rolling_upgrades() {
+    } else if (cluster.operator()).is_some_and(|it| it.profile.finishes_rolling_upgrades()) {
         Some(
             "--cr-only requires an operator version that does not set \
              status.acceptedUpgradeStrategy: later versions delete all old pods at once on a retry",
         )
-    } else if cluster.spec.paused == Some(true) {
+    } else if cluster.is_paused() {
         Some("--cr-only requires a running operator, but the operator is paused")
     } else if voters.is_none_or(|voters| voters.replicas == 1) {
         Some("--cr-only requires more than one server, so that another server can become leader")
@@ -65,7 +65,7 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         Fact::Unknown(why) => return Some(Decision::unseen("the voters", why)),
     };
     let old = old(voters);
-    if !old.is_empty() && cluster.spec.paused == Some(true) {
+    if !old.is_empty() && cluster.is_paused() {
         let what = "the operator is paused, so it cannot replace the last old pod";
         return Some(Decision::Halt(Halt::new(HaltReason::NotReplaced, what)));
     }

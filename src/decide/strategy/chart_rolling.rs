@@ -49,11 +49,6 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster) -> Decision {
 /// once the run can proceed to the pods.
 fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let run = world.run;
-    // Wait instead of halting: some chart upgrades delete the StatefulSet without its pods, and
-    // then recreate it.
-    if cluster.deleting {
-        return Some(Decision::unseen("the StatefulSet", "it is being deleted"));
-    }
     if cluster.uid != run.target.cluster_uid {
         let name = &cluster.reference.name;
         let what = format!("StatefulSet {name} was deleted and recreated during the run");

@@ -25,7 +25,7 @@ use crate::{
 
 /// Takes control of the cluster from the operator, then applies the [`guards`].
 pub(super) fn take_control_and_guard(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    if cluster.deleting || cluster.uid != world.run.target.cluster_uid {
+    if cluster.is_deleting() || cluster.uid != world.run.target.cluster_uid {
         return Some(Decision::Halt(Halt::new(
             HaltReason::ClusterGone,
             "the OpenBaoCluster is being deleted, or was replaced by another with the same name",

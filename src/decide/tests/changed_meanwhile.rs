@@ -55,13 +55,13 @@ fn an_external_rollout_is_stopped_by_the_partition_before_the_next_pod() {
 #[test]
 fn a_resumed_run_sets_the_partition_right_after_pausing_the_operator() {
     let mut world = rolled_out();
-    world.cluster().spec.paused = None;
+    world.operator().spec.paused = None;
     world.history = History::default();
     let Decision::Act(begin @ Action::Begin { .. }) = world.decide() else {
         panic!("the operator is at work")
     };
     world.history.acted(&begin, world.now);
-    world.cluster().spec.paused = Some(true);
+    world.operator().spec.paused = Some(true);
     assert_eq!(world.decide(), held(2));
 }
 
@@ -72,8 +72,8 @@ fn a_target_that_changes_during_the_prompt_halts_the_run_before_any_write() {
     world.history = History::default();
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
-    cluster.status.operation_lock = None;
-    cluster.status.upgrade = None;
+    cluster.operated().status.operation_lock = None;
+    cluster.operated().status.upgrade = None;
     "2.7.9".clone_into(&mut cluster.spec.version);
     let decision = world.decide();
     assert!(
@@ -107,9 +107,9 @@ fn a_run_record_that_changes_during_the_prompt_halts_the_run() {
     // The other run has finished: its record and lock are gone, and the new version is current.
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
-    cluster.status.operation_lock = None;
-    cluster.status.upgrade = None;
-    cluster.status.current_version = Some("2.7.2".to_owned());
+    cluster.operated().status.operation_lock = None;
+    cluster.operated().status.upgrade = None;
+    cluster.current_version = Some("2.7.2".to_owned());
     "2.7.2".clone_into(&mut cluster.spec.version);
     assert!(is_by_another(world));
 }
@@ -118,13 +118,13 @@ fn a_run_record_that_changes_during_the_prompt_halts_the_run() {
 fn resume_reports_an_operation_lock_that_has_no_run_record() {
     let mut under_way = Example::under_way("2.6.2", Order::LeaderLast);
     let mut world = Example::three("2.6.2");
-    world.cluster().status.operation_lock = under_way.cluster().status.operation_lock.take();
+    world.operator().status.operation_lock = under_way.operator().status.operation_lock.take();
     let refusal = chosen(&world, &RESUME).expect_err("a lock is left");
     assert!(
         refusal.hints[0].contains("holds the operation lock"),
         "{refusal:?}"
     );
-    world.cluster().status.operation_lock = None;
+    world.operator().status.operation_lock = None;
     assert!(matches!(chosen(&world, &RESUME), Ok(RunChoice::Nothing(_))));
 }
 

@@ -5,8 +5,8 @@ use super::codes;
 use crate::{
     decide::{Decision, example::Example, steps::cr_only::refused},
     model::{
-        cluster::OperationLock,
         fact::Fact,
+        operation_lock::OperationLock,
         run::{
             action::Action,
             intent::{DriverChange, Order},
@@ -27,8 +27,8 @@ fn stuck() -> Example {
     world.history.begun = false;
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
-    cluster.spec.paused = None;
-    cluster.status.operation_lock = Some(OperationLock {
+    cluster.operated().spec.paused = None;
+    cluster.operated().status.operation_lock = Some(OperationLock {
         operation: "Upgrade".to_owned(),
         holder: "openbaocluster/upgrade".to_owned(),
         message: None,
@@ -60,7 +60,7 @@ fn the_snapshot_is_taken_before_the_irreversible_step() {
 #[test]
 fn a_paused_operator_halts_the_run() {
     let mut world = recorded();
-    world.cluster().spec.paused = Some(true);
+    world.operator().spec.paused = Some(true);
     assert!(matches!(world.decide(), Decision::Halt(_)));
 }
 
@@ -96,16 +96,16 @@ fn cr_only_is_refused_unless_the_operator_would_replace_exactly_one_pod() {
         refused(&cluster, &world.observed)
     };
     assert_eq!(refused(&mut world), None);
-    world.cluster().spec.paused = Some(true);
+    world.operator().spec.paused = Some(true);
     assert!(refused(&mut world).is_some_and(|why| why.contains("paused")));
-    world.cluster().spec.paused = None;
+    world.operator().spec.paused = None;
     world.voters_mut().replicas = 1;
     assert!(refused(&mut world).is_some_and(|why| why.contains("more than one server")));
     world.voters_mut().replicas = 3;
     world.voters_mut().pods[1].revision = "prod-2.6.2".to_owned();
     assert!(refused(&mut world).is_some_and(|why| why.contains("only one old pod")));
-    world.cluster().operator.generation =
-        crate::model::platform::OperatorGeneration::AcceptsStrategy;
+    world.operator().profile.generation =
+        crate::model::operator::profile::OperatorGeneration::AcceptsStrategy;
     assert!(refused(&mut world).is_some_and(|why| why.contains("acceptedUpgradeStrategy")));
 }
 

@@ -1,16 +1,18 @@
 //! Tests of handing an unfinished upgrade over to the operator.
 
 use super::codes;
-use crate::decide::{
-    Decision,
-    example::{Example, image},
-};
-use crate::model::{
-    fact::Fact,
-    kubernetes::workload::UpdateStrategy,
-    run::{
-        action::{Action, Hold},
-        intent::{DriverChange, Order},
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image},
+    },
+    model::{
+        fact::Fact,
+        kubernetes::workload::UpdateStrategy,
+        run::{
+            action::{Action, Hold},
+            intent::{DriverChange, Order},
+        },
     },
 };
 
@@ -38,8 +40,8 @@ fn a_hand_over_writes_the_status_and_then_returns_control_to_the_operator() {
     };
     assert_eq!(completed_pods, [2]);
     let cluster = world.cluster();
-    cluster.status.operation_lock = None;
-    if let Some(upgrade) = &mut cluster.status.upgrade {
+    cluster.operated().status.operation_lock = None;
+    if let Some(upgrade) = &mut cluster.operated().status.upgrade {
         upgrade.current_partition = 2;
         upgrade.completed_pods = vec![2];
     }
@@ -47,7 +49,7 @@ fn a_hand_over_writes_the_status_and_then_returns_control_to_the_operator() {
     assert_eq!(world.decide(), Decision::Act(Action::Relinquish));
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
-    cluster.spec.paused = None;
+    cluster.operated().spec.paused = None;
     assert_eq!(world.decide(), Decision::Done);
 }
 
@@ -55,8 +57,8 @@ fn a_hand_over_writes_the_status_and_then_returns_control_to_the_operator() {
 fn a_recorded_failure_is_cleared_first_because_a_retry_would_delete_every_old_pod() {
     let mut world = one_done();
     let cluster = world.cluster();
-    cluster.status.operation_lock = None;
-    if let Some(upgrade) = &mut cluster.status.upgrade {
+    cluster.operated().status.operation_lock = None;
+    if let Some(upgrade) = &mut cluster.operated().status.upgrade {
         upgrade.current_partition = 2;
         upgrade.failure_reason = Some("CrashLoop".to_owned());
     }

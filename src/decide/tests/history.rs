@@ -10,10 +10,10 @@ use crate::{
         safety::gates,
     },
     model::{
-        cluster::OperationLock,
         fact::Fact,
         kubernetes::workload::Workload,
         names::{PodName, PodRef},
+        operation_lock::OperationLock,
         run::{action::Action, blocker::Blocker},
     },
 };
@@ -243,7 +243,7 @@ fn a_cluster_or_statefulset_write_or_a_running_job_resets_the_operator_idle_time
     }
     // Pod changes are not operator activity, and writes are detected only by resourceVersion.
     world.voters_mut().pods[1].ready = false;
-    world.cluster().status.operation_lock = Some(OperationLock {
+    world.operator().status.operation_lock = Some(OperationLock {
         operation: "Upgrade".to_owned(),
         holder: "baoctl/alice/x".to_owned(),
         message: None,

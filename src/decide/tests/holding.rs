@@ -53,8 +53,8 @@ fn one_away() -> Example {
 /// Unpauses the operator as the field manager `by`, and lets the run observe it.
 fn unpause(world: &mut Example, by: Option<&str>) {
     let cluster = world.cluster();
-    cluster.spec.paused = Some(false);
-    cluster.unpaused_by = by.map(ToOwned::to_owned);
+    cluster.operated().spec.paused = Some(false);
+    cluster.operated().unpaused_by = by.map(ToOwned::to_owned);
     world.pass(Duration::from_millis(1));
 }
 
@@ -85,7 +85,7 @@ fn an_unpause_makes_the_run_set_the_partition_pause_the_operator_again_and_halt(
     world.voters_mut().strategy = partition(0);
     assert_eq!(world.decide(), hold(Hold::Partition(3)));
     world.voters_mut().strategy = partition(3);
-    world.cluster().spec.paused = Some(true);
+    world.operator().spec.paused = Some(true);
     world.pass(Duration::from_millis(1));
     let Decision::Halt(halt) = world.decide() else {
         panic!("a halt")
@@ -101,7 +101,7 @@ fn replacing_the_cluster_resource_makes_the_run_set_the_partition_and_halt() {
     let mut world = one_away();
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
-    cluster.spec.paused = None;
+    cluster.operated().spec.paused = None;
     assert_eq!(world.decide(), hold(Hold::Partition(3)));
     world.voters_mut().strategy = partition(3);
     let decision = world.decide();
@@ -178,7 +178,7 @@ fn the_partition_is_set_before_exit_if_the_spec_is_new_and_the_template_is_old()
     );
     let cluster = world.cluster();
     cluster.spec.version = "2.6.2".to_owned();
-    cluster.status.upgrade = None;
+    cluster.operated().status.upgrade = None;
     assert_eq!(
         safe_to_unpause::before_leaving(&world.world()),
         None,

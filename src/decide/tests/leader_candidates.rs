@@ -139,7 +139,7 @@ fn moving_leadership_to_ordinal_0_also_requires_standbys_that_can_lead() {
     asked.cluster().spec.version = "2.6.2".to_owned();
     asked.cluster().spec.image = Some(crate::decide::example::image("2.6.2"));
     asked.voters_mut().image = Some(crate::decide::example::image("2.6.2"));
-    asked.cluster().status.upgrade = None;
+    asked.operator().status.upgrade = None;
     assert!(matches!(
         asked.decide(),
         Decision::Act(Action::StepDown { .. })
@@ -156,7 +156,7 @@ fn standbys_before_2_5_are_not_probed_for_their_ability_to_lead() {
     let image = world.run.target.image.clone();
     world.cluster().spec.version = "2.4.5".to_owned();
     world.cluster().spec.image = Some(image.clone());
-    if let Some(upgrade) = &mut world.cluster().status.upgrade {
+    if let Some(upgrade) = &mut world.operator().status.upgrade {
         upgrade.target_version = "2.4.5".to_owned();
     }
     world.voters_mut().image = Some(image);

@@ -7,14 +7,14 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image, start},
-        observed::operator_idle::acknowledged,
         operator::operation_lock::is_under_way,
         strategy,
         world::World,
     },
     model::{
-        cluster::{Condition, OperationLock},
         fact::Fact,
+        operation_lock::OperationLock,
+        operator::status::Condition,
         run::{
             action::Action,
             blocker::Blocker,
@@ -87,7 +87,7 @@ fn a_record_from_another_run_halts_with_lock_lost() {
 #[test]
 fn a_deleted_or_recreated_cluster_halts_the_run() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    world.cluster().deleting = true;
+    world.operator().deleting = true;
     assert_eq!(halts(&mut world), HaltReason::ClusterGone);
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     world.cluster().uid = "cr-uid-again".to_owned();
@@ -106,14 +106,14 @@ fn a_new_run_takes_the_lock_even_if_the_cluster_already_has_the_target_version()
 #[test]
 fn a_stale_baoctl_lock_is_taken_but_an_operator_lock_requires_take_over() {
     let mut world = found();
-    world.cluster().status.operation_lock = Some(lock("baoctl/bob/20261122-0000"));
+    world.operator().status.operation_lock = Some(lock("baoctl/bob/20261122-0000"));
     let taken = |holder: &str| {
         Decision::Act(Action::TakeLock {
             displaced: Some(holder.to_owned()),
         })
     };
     assert_eq!(world.decide(), taken("baoctl/bob/20261122-0000"));
-    world.cluster().status.operation_lock = Some(lock("openbaocluster/upgrade"));
+    world.operator().status.operation_lock = Some(lock("openbaocluster/upgrade"));
     assert_eq!(halts(&mut world), HaltReason::LockLost);
     assert_eq!(taking_over(&world), taken("openbaocluster/upgrade"));
 }
@@ -122,7 +122,7 @@ fn a_stale_baoctl_lock_is_taken_but_an_operator_lock_requires_take_over() {
 #[test]
 fn a_restore_lock_is_not_taken_over() {
     let mut world = found();
-    world.cluster().status.operation_lock = Some(OperationLock {
+    world.operator().status.operation_lock = Some(OperationLock {
         operation: "Restore".to_owned(),
         ..lock("openbaorestore/monday")
     });
@@ -134,11 +134,11 @@ fn a_restore_lock_is_not_taken_over() {
 fn a_lock_lost_to_another_holder_during_the_run_is_never_taken_back() {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     for holder in ["openbaocluster/upgrade", "baoctl/bob/20261122-0000"] {
-        world.cluster().status.operation_lock = Some(lock(holder));
+        world.operator().status.operation_lock = Some(lock(holder));
         assert_eq!(halts(&mut world), HaltReason::LockLost);
         assert!(matches!(taking_over(&world), Decision::Halt(_)), "{holder}");
     }
-    world.cluster().status.operation_lock = None;
+    world.operator().status.operation_lock = None;
     assert_eq!(
         world.decide(),
         Decision::Act(Action::TakeLock { displaced: None }),
@@ -156,7 +156,7 @@ fn a_resumed_run_repeats_its_begin_step_if_the_record_or_pause_state_differs() {
     };
     assert!(!begins(&mut found()));
     let mutations: [fn(&mut Example); 3] = [
-        |world| world.cluster().spec.paused = None,
+        |world| world.operator().spec.paused = None,
         |world| world.cluster().pause_requested = Some(pause_request(None)),
         |world| world.run.newest_active = None,
     ];
@@ -175,8 +175,8 @@ fn the_run_records_the_value_of_spec_paused_from_before_any_baoctl_change() {
     };
     let mut world = Example::three("2.6.2");
     let holder = world.run.holder();
-    world.cluster().status.operation_lock = Some(lock(&holder));
-    world.cluster().spec.paused = Some(true);
+    world.operator().status.operation_lock = Some(lock(&holder));
+    world.operator().spec.paused = Some(true);
     assert_eq!(remembered(&mut world), Some(true));
     // `baoctl pause` set `spec.paused` and stored the previous value in its request.
     world.cluster().pause_requested = Some(pause_request(Some(false)));
@@ -193,7 +193,7 @@ fn the_run_records_the_value_of_spec_paused_from_before_any_baoctl_change() {
 fn a_run_is_not_in_progress_with_another_lock_another_record_or_a_pause_request() {
     let world = Example::under_way("2.6.2", Order::LeaderLast);
     let mutations: [fn(&mut Example); 3] = [
-        |world| world.cluster().status.operation_lock = Some(lock("baoctl/bob/20261122-0000")),
+        |world| world.operator().status.operation_lock = Some(lock("baoctl/bob/20261122-0000")),
         |world| world.cluster().pause_requested = Some(pause_request(None)),
         |world| {
             if let Fact::Known(Some(stored)) = &mut world.cluster().run {
@@ -221,11 +221,11 @@ fn the_old_spec_version_is_accepted_only_until_the_target_has_been_written() {
     );
     let declares =
         |world: &mut Example| matches!(world.decide(), Decision::Act(Action::Declare { .. }));
-    if let Some(upgrade) = &mut world.cluster().status.upgrade {
+    if let Some(upgrade) = &mut world.operator().status.upgrade {
         upgrade.target_version = "2.7.1".to_owned();
     }
     assert!(declares(&mut world), "that upgrade was another's");
-    world.cluster().status.upgrade = None;
+    world.operator().status.upgrade = None;
     assert!(declares(&mut world));
     world.cluster().spec.version = "2.7.1".to_owned();
     assert_eq!(halts(&mut world), HaltReason::TargetChanged);
@@ -252,7 +252,7 @@ fn the_wait_for_an_idle_operator_is_shorter_if_it_acknowledges_the_pause() {
     world.cluster().resource_version.0 = "2".to_owned();
     world.pass(Duration::from_secs(1));
     let paused = |world: &mut Example| {
-        world.cluster().status.conditions = vec![Condition {
+        world.operator().status.conditions = vec![Condition {
             kind: "Available".to_owned(),
             status: "Unknown".to_owned(),
             reason: "Paused".to_owned(),
@@ -305,9 +305,13 @@ fn a_pause_acknowledgement_for_an_older_generation_is_ignored() {
         ("True", "Paused", Some(2), false),
         ("Unknown", "Reconciling", Some(2), false),
     ] {
-        cluster.status.conditions = vec![condition(status, reason, seen)];
-        assert_eq!(acknowledged(cluster), wanted, "{status}/{reason} {seen:?}");
+        cluster.operated().status.conditions = vec![condition(status, reason, seen)];
+        assert_eq!(
+            cluster.has_acknowledged_pause(),
+            wanted,
+            "{status}/{reason} {seen:?}"
+        );
     }
-    cluster.status.conditions.clear();
-    assert!(!acknowledged(cluster));
+    cluster.operated().status.conditions.clear();
+    assert!(!cluster.has_acknowledged_pause());
 }

@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use super::{codes, replaced};
-use crate::decide::{
-    Decision,
-    example::{Example, image, start},
-};
-use crate::model::{
-    fact::Fact,
-    kubernetes::workload::UpdateStrategy,
-    run::{action::Action, intent::Order, record::SnapshotRecord},
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image, start},
+    },
+    model::{
+        fact::Fact,
+        kubernetes::workload::UpdateStrategy,
+        run::{action::Action, intent::Order, record::SnapshotRecord},
+    },
 };
 
 /// A run that owns the cluster and has not yet written its target to the spec.
@@ -20,7 +22,7 @@ fn owned(order: Order) -> Example {
     let cluster = world.cluster();
     cluster.spec.version = "2.6.2".to_owned();
     cluster.spec.image = Some(image("2.6.2"));
-    cluster.status.upgrade = None;
+    cluster.operated().status.upgrade = None;
     let workload = world.voters_mut();
     workload.image = Some(image("2.6.2"));
     workload.update_revision = workload.current_revision.clone();
@@ -124,10 +126,10 @@ fn a_run_resumed_after_its_final_status_write_does_not_publish_progress_again() 
         partition: 0,
         max_unavailable_above_one: false,
     };
-    world.cluster().status.current_version = Some("2.7.2".to_owned());
+    world.cluster().current_version = Some("2.7.2".to_owned());
     assert!(publishes(&mut world).is_some(), "status.upgrade is there");
-    world.cluster().status.upgrade = None;
+    world.operator().status.upgrade = None;
     assert_eq!(world.decide(), Decision::Act(Action::Complete));
-    world.cluster().status.current_version = Some("2.6.2".to_owned());
+    world.cluster().current_version = Some("2.6.2".to_owned());
     assert!(publishes(&mut world).is_some(), "nothing was completed");
 }

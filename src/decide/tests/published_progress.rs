@@ -55,7 +55,7 @@ fn a_completed_pod_is_published_before_the_next_is_replaced() {
 fn a_briefly_missing_pod_does_not_revert_the_published_progress() {
     let mut world = one_done();
     world.publish();
-    let upgrade = &mut world.cluster().status.upgrade;
+    let upgrade = &mut world.operator().status.upgrade;
     let upgrade = upgrade.as_mut().expect("an upgrade");
     (upgrade.current_partition, upgrade.completed_pods) = (2, vec![2]);
     world.voters_mut().pods.truncate(2);
@@ -131,7 +131,7 @@ fn pods_are_published_in_order_of_completion() {
     let mut world = one_done();
     assert_eq!(publishes(&mut world), Some((2, vec![2])));
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    if let Some(upgrade) = &mut world.cluster().status.upgrade {
+    if let Some(upgrade) = &mut world.operator().status.upgrade {
         upgrade.completed_pods = vec![1];
     }
     for ordinal in [2, 1] {
@@ -140,7 +140,7 @@ fn pods_are_published_in_order_of_completion() {
     world.settle();
     assert_eq!(publishes(&mut world), Some((1, vec![1, 2])));
     // A pod that the status wrongly lists as completed is removed from the list.
-    if let Some(upgrade) = &mut world.cluster().status.upgrade {
+    if let Some(upgrade) = &mut world.operator().status.upgrade {
         upgrade.completed_pods = vec![0, 2];
     }
     assert_eq!(publishes(&mut world), Some((1, vec![2, 1])));
@@ -149,7 +149,7 @@ fn pods_are_published_in_order_of_completion() {
 #[test]
 fn progress_that_is_already_in_the_status_is_not_written_again() {
     let stands = |world: &mut Example, partition, completed: &[u32]| {
-        if let Some(upgrade) = &mut world.cluster().status.upgrade {
+        if let Some(upgrade) = &mut world.operator().status.upgrade {
             upgrade.current_partition = partition;
             upgrade.completed_pods = completed.to_vec();
         }
@@ -162,7 +162,7 @@ fn progress_that_is_already_in_the_status_is_not_written_again() {
         assert!(publishes(&mut world).is_some(), "{partition} {completed:?}");
     }
     stands(&mut world, 2, &[2]);
-    if let Some(upgrade) = &mut world.cluster().status.upgrade {
+    if let Some(upgrade) = &mut world.operator().status.upgrade {
         upgrade.failure_reason = Some("StepDownFailed".to_owned());
     }
     assert!(publishes(&mut world).is_some(), "a failure that is over");
@@ -179,7 +179,7 @@ fn progress_that_is_already_in_the_status_is_not_written_again() {
 fn an_external_edit_of_the_status_is_not_overwritten_until_progress_changes() {
     let mut world = one_done();
     world.history.published = Some((2, vec![2]));
-    if let Some(upgrade) = &mut world.cluster().status.upgrade {
+    if let Some(upgrade) = &mut world.operator().status.upgrade {
         upgrade.current_partition = 0;
     }
     assert_eq!(publishes(&mut world), None);
@@ -196,7 +196,7 @@ fn no_progress_is_published_once_the_status_shows_the_upgrade_as_complete() {
     let mut world = one_done();
     world.history.published = Some((3, vec![]));
     assert!(publishes(&mut world).is_some());
-    world.cluster().status.current_version = Some("2.7.2".to_owned());
-    world.cluster().status.upgrade = None;
+    world.cluster().current_version = Some("2.7.2".to_owned());
+    world.operator().status.upgrade = None;
     assert_eq!(publishes(&mut world), None);
 }

@@ -3,15 +3,17 @@
 use std::time::Duration;
 
 use super::{codes, released};
-use crate::decide::{Decision, example::Example};
-use crate::model::{
-    fact::Fact,
-    kubernetes::workload::UpdateStrategy,
-    names::Pool,
-    run::{
-        action::{Action, Hold, ReleaseBy},
-        halt::HaltReason,
-        intent::Order,
+use crate::{
+    decide::{Decision, example::Example},
+    model::{
+        fact::Fact,
+        kubernetes::workload::UpdateStrategy,
+        names::Pool,
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            halt::HaltReason,
+            intent::Order,
+        },
     },
 };
 
@@ -23,7 +25,7 @@ fn restarting() -> Example {
     let stored = world.run.clone();
     let cluster = world.cluster();
     cluster.run = Fact::Known(Some(stored));
-    cluster.status.upgrade = None;
+    cluster.operated().status.upgrade = None;
     world.history.published = None;
     world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
         partition: 0,
@@ -65,14 +67,14 @@ fn each_pod_is_evicted_once_the_leader_last_and_nothing_else_is_written() {
     next_is_back(&mut world, 1);
     assert_eq!(world.decide(), Decision::Act(Action::Complete));
     world.history.acted(&Action::Complete, world.now);
-    world.cluster().status.operation_lock = None;
+    world.operator().status.operation_lock = None;
     assert_eq!(world.decide(), Decision::Act(Action::Relinquish));
 }
 
 #[test]
 fn a_removed_lock_is_acquired_again_and_a_removed_record_halts_the_restart() {
     let mut world = restarting();
-    world.cluster().status.operation_lock = None;
+    world.operator().status.operation_lock = None;
     let lock = Action::TakeLock { displaced: None };
     assert_eq!(world.decide(), Decision::Act(lock));
     // A missing run record must not be mistaken for a finished restart either.

@@ -1,8 +1,8 @@
 //! Tests of reverse-ordinal order, the operator's order, which first moves leadership to ordinal 0.
 
-use super::advice;
 use std::time::Duration;
 
+use super::advice;
 use crate::{
     decide::{Decision, example::Example},
     model::{
@@ -17,14 +17,15 @@ fn begun_in_reverse() -> Example {
     let run = world.run.clone();
     {
         let cluster = world.cluster();
-        cluster.spec.paused = Some(true);
+        cluster.operated().spec.paused = Some(true);
         cluster.run = Fact::Known(Some(run.clone()));
-        cluster.status.operation_lock = Some(crate::model::cluster::OperationLock {
-            operation: "Upgrade".to_owned(),
-            holder: run.holder(),
-            message: None,
-            renewed_at: None,
-        });
+        cluster.operated().status.operation_lock =
+            Some(crate::model::operation_lock::OperationLock {
+                operation: "Upgrade".to_owned(),
+                holder: run.holder(),
+                message: None,
+                renewed_at: None,
+            });
     }
     world.history.begun = true;
     world.history.operator_quiet = true;

@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use super::{codes, released};
-use crate::decide::{Decision, example::Example};
-use crate::model::{
-    fact::Fact,
-    kubernetes::workload::UpdateStrategy,
-    names::Pool,
-    run::{
-        action::{Action, Hold, ReleaseBy},
-        intent::Order,
+use crate::{
+    decide::{Decision, example::Example},
+    model::{
+        fact::Fact,
+        kubernetes::workload::UpdateStrategy,
+        names::Pool,
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            intent::Order,
+        },
     },
 };
 
@@ -22,7 +24,7 @@ fn a_run_first_takes_the_lock_and_then_writes_its_record() {
         Decision::Act(Action::TakeLock { displaced: None })
     );
     let holder = world.run.holder();
-    world.cluster().status.operation_lock = Some(crate::model::cluster::OperationLock {
+    world.operator().status.operation_lock = Some(crate::model::operation_lock::OperationLock {
         operation: "Upgrade".to_owned(),
         holder,
         message: None,
@@ -41,7 +43,7 @@ fn the_spec_is_not_changed_until_the_operator_is_idle() {
     let cluster = world.cluster();
     cluster.spec.version = "2.6.2".to_owned();
     cluster.spec.image = Some(crate::decide::example::image("2.6.2"));
-    cluster.status.upgrade = None;
+    cluster.operated().status.upgrade = None;
     cluster.resource_version.0 = "2".to_owned();
     world.pass(Duration::from_secs(1));
     assert_eq!(codes(&world.decide()), ["OperatorNotPaused"]);
@@ -238,13 +240,13 @@ fn completion_restores_the_strategy_then_writes_the_status_then_returns_control(
         completed.rotate_left(1);
     }
     let cluster = world.cluster();
-    cluster.status.upgrade = None;
-    cluster.status.operation_lock = None;
-    cluster.status.current_version = Some("2.7.2".to_owned());
+    cluster.operated().status.upgrade = None;
+    cluster.operated().status.operation_lock = None;
+    cluster.current_version = Some("2.7.2".to_owned());
     assert_eq!(world.decide(), Decision::Act(Action::Relinquish));
     let cluster = world.cluster();
     cluster.run = Fact::Known(None);
-    cluster.spec.paused = None;
+    cluster.operated().spec.paused = None;
     assert_eq!(world.decide(), Decision::Done);
 }
 
@@ -283,8 +285,8 @@ fn a_run_is_in_progress_only_if_the_cluster_has_its_pause_lock_and_record() {
     let run = world.run.clone();
     assert!(is_under_way(&run, world.cluster()));
     let mutations: [fn(&mut Example); 3] = [
-        |world| world.cluster().spec.paused = Some(false),
-        |world| world.cluster().status.operation_lock = None,
+        |world| world.operator().spec.paused = Some(false),
+        |world| world.operator().status.operation_lock = None,
         |world| world.cluster().run = Fact::Known(None),
     ];
     for mutate in mutations {

@@ -10,6 +10,7 @@ use crate::{
     },
     model::{
         chart::TemplateOwner,
+        cluster::Manager,
         fact::Fact,
         kubernetes::workload::UpdateStrategy,
         run::{action::Action, halt::HaltReason, intent::DriverChange},
@@ -22,7 +23,9 @@ fn at_rest() -> Example {
     let cluster = world.cluster();
     "2.6.2".clone_into(&mut cluster.spec.version);
     cluster.spec.image = Some(image("2.6.2"));
-    cluster.chart.as_mut().expect("a chart").owner = None;
+    if let Manager::Chart(chart) = &mut cluster.manager {
+        chart.owner = None;
+    }
     let voters = world.voters_mut();
     voters.image = Some(image("2.6.2"));
     voters.update_revision.clone_from(&voters.pods[0].revision);
@@ -202,12 +205,12 @@ fn a_rerun_does_not_overwrite_an_image_set_by_another_user() {
 #[test]
 fn set_image_is_refused_if_argo_cd_or_the_operator_manages_the_template() {
     let mut world = at_rest();
-    let chart = world.cluster().chart.as_mut().expect("a chart");
+    let chart = world.chart();
     chart.owner = Some(TemplateOwner::ArgoCd);
     let refusal = chosen(&world, &set_image("2.7.2")).expect_err("Argo CD writes it");
     assert!(refusal.message.starts_with("Argo CD"));
     assert!(refusal.hints[0].contains("2.7.2"), "{refusal:?}");
-    world.cluster().chart = None;
+    world.cluster().manager = Manager::Operator(Box::default());
     let refusal = chosen(&world, &set_image("2.7.2")).expect_err("no chart");
     assert!(refusal.is_usage);
 }

@@ -11,6 +11,7 @@ use crate::{
     },
     model::{
         chart::{Chart, TemplateOwner},
+        cluster::Manager,
         fact::Fact,
         kubernetes::workload::UpdateStrategy,
         run::{action::Action, halt::HaltReason, intent::Order},
@@ -25,16 +26,14 @@ pub(super) fn upgraded(from: &str) -> Example {
     world.history.begun = false;
     world.history.published = None;
     let cluster = world.cluster();
-    cluster.chart = Some(Chart {
+    cluster.manager = Manager::Chart(Chart {
+        is_held: false,
         mixed_tls: false,
         selector: "component=server".to_owned(),
         headless_service: "prod-internal".to_owned(),
         owner: Some(TemplateOwner::HelmRelease("prod".to_owned())),
     });
-    cluster.spec.paused = None;
     cluster.run = Fact::Known(None);
-    cluster.status.operation_lock = None;
-    cluster.status.upgrade = None;
     let voters = world.voters_mut();
     voters.strategy = UpdateStrategy::OnDelete;
     voters.update_revision = "prod-new".to_owned();
@@ -153,11 +152,8 @@ fn a_template_or_replica_change_during_the_run_halts_it() {
 }
 
 #[test]
-fn the_run_waits_while_the_statefulset_is_deleted_and_halts_once_it_is_recreated() {
+fn the_run_halts_once_the_statefulset_is_recreated() {
     let mut world = begun();
-    world.cluster().deleting = true;
-    assert_eq!(codes(&world.decide()), ["Unseen"]);
-    world.cluster().deleting = false;
     world.cluster().uid = "set-uid-again".to_owned();
     assert!(
         matches!(world.decide(), Decision::Halt(halt) if halt.reason == HaltReason::TargetChanged)

@@ -3,22 +3,24 @@
 use std::time::Duration;
 
 use super::{codes, released};
-use crate::decide::{Decision, example::Example};
-use crate::model::{
-    fact::Fact,
-    kubernetes::workload::{ContainerState, UpdateStrategy},
-    names::{PodName, Pool},
-    run::{
-        action::{Action, Hold, ReleaseBy},
-        halt::HaltReason,
-        intent::Order,
+use crate::{
+    decide::{Decision, example::Example},
+    model::{
+        fact::Fact,
+        kubernetes::workload::{ContainerState, UpdateStrategy},
+        names::{PodName, Pool},
+        run::{
+            action::{Action, Hold, ReleaseBy},
+            halt::HaltReason,
+            intent::Order,
+        },
     },
 };
 
 #[test]
 fn a_lock_held_by_another_operation_halts_the_run() {
     let mut world = Example::three("2.6.2");
-    world.cluster().status.operation_lock = Some(crate::model::cluster::OperationLock {
+    world.operator().status.operation_lock = Some(crate::model::operation_lock::OperationLock {
         operation: "Restore".to_owned(),
         holder: "openbaorestore/prod".to_owned(),
         message: None,

@@ -43,7 +43,7 @@ pub(crate) fn has_untried_image(run: &RunRecord, observed: &Observation) -> bool
                 || pod.revision == set.update_revision && run.target.is_image(set.image.as_deref())
         })
     };
-    !cluster.spec.verifies_images
+    !cluster.verifies_images()
         && voters.pods.len() == voters.replicas as usize
         && voters.pods.iter().all(|it| it.ready)
         && !observed.workloads().any(runs_target)

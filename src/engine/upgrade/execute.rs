@@ -20,6 +20,7 @@ use crate::{
         kubernetes::workload::{Pod, Workload},
         names::{PodRef, Pool},
         observation::Observation,
+        operator::status::upgrade_status,
         run::{
             action::{Action, Hold, ReleaseBy},
             halt::{Halt, HaltReason},
@@ -106,7 +107,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 kube.publish(cluster, &progress, mode).await?;
             }
             Action::ResetProgress => {
-                let upgrade = known(cluster.status.upgrade.as_ref(), "status.upgrade")?;
+                let upgrade = known(upgrade_status(cluster), "status.upgrade")?;
                 // Keep the target that is already in the status. With the run's own target, the
                 // spec would appear to have been changed by another user.
                 let progress = Progress {
@@ -149,7 +150,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             Action::StepDown { node } => self.step_down(node, observed, cluster).await?,
             Action::Unhold { pool } => {
                 let normal = match pool {
-                    Pool::Voters if cluster.spec.blue_green => Hold::OnDelete,
+                    Pool::Voters if cluster.uses_blue_green() => Hold::OnDelete,
                     _ => Hold::Partition(0),
                 };
                 kube.unhold(workload(observed, *pool)?, normal, mode)

@@ -92,8 +92,8 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 }
             }
             Action::RunHook { .. } => {
-                let hook = &cluster.spec.blue_green_spec.pre_promotion_hook;
-                let hook = known(hook.as_ref(), "the pre-promotion hook")?;
+                let hook = cluster.pre_promotion_hook();
+                let hook = known(hook, "the pre-promotion hook")?;
                 kube.make_hook(cluster, hook, &run.id, mode).await?;
             }
             Action::DeleteHook { uid, .. } => {

@@ -107,7 +107,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 HaltReason::RecordLost,
                 format!("cannot read the run record: {why}"),
             )),
-            Fact::Known(Some(_)) => match &cluster.status.operation_lock {
+            Fact::Known(Some(_)) => match cluster.lock() {
                 Some(lock) if lock.holder != self.run.holder() => {
                     taken(operation_lock::lock_held(lock, &self.run, &cluster))
                 }

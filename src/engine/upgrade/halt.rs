@@ -164,13 +164,9 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 }
             };
             last_response = clock.monotonic();
-            let said = cluster
-                .status
-                .condition("Degraded")
-                .is_some_and(|degraded| {
-                    degraded.status == "True" && degraded.reason == halt.reason.code()
-                });
-            if said {
+            let is_shown = (cluster.published_failure())
+                .is_some_and(|(reason, _)| *reason == halt.reason.code());
+            if is_shown {
                 stayed += 1;
                 if stayed == READS {
                     return Ok(());
@@ -242,7 +238,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                     return Ok(());
                 }
             };
-            let action = if cluster.status.operation_lock.is_some() {
+            let action = if cluster.lock().is_some() {
                 Action::Complete
             } else {
                 Action::Relinquish

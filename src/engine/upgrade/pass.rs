@@ -13,7 +13,8 @@ use crate::{
         operator::{operation_lock::is_only_locked, shown_phase},
         safety::{irreversible, leader_candidates},
         steps::{hung_step_down, no_old_leader},
-        strategy::{self, safe_point},
+        strategy,
+        strategy::safe_point,
         waiting::{requeue, timeouts},
         world::World,
     },
@@ -26,10 +27,10 @@ use crate::{
     },
     event::EventKind,
     model::{
-        cluster::UpgradingReason,
         fact::Fact,
         names::Pool,
         observation::Observation,
+        operator::status::UpgradingReason,
         run::{
             action::{Action, Hold},
             blocker::Blocker,

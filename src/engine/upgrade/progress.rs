@@ -6,7 +6,6 @@ use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         facts::limits::STEP_DOWN_IS_SLOW,
-        observed::operator_idle,
         operator::{operation_lock, published_progress, rollout_hold},
         steps::statefulset_step,
     },
@@ -39,7 +38,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         if quiet {
             run_state.history.operator_quiet = true;
             self.emit(EventKind::OperatorQuiet {
-                acknowledged: operator_idle::acknowledged(cluster),
+                acknowledged: cluster.has_acknowledged_pause(),
             })
             .await;
         }

@@ -6,7 +6,7 @@ use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase, steps::statefulset_step},
     engine::{Bao, Kube, lease::Ownership},
-    model::{cluster::UpgradingReason, observation::Observation},
+    model::{observation::Observation, operator::status::UpgradingReason},
     ports::{Clock, Freshness, within},
 };
 

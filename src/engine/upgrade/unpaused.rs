@@ -66,5 +66,5 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
 }
 
 fn is_paused(cluster: &Cluster) -> bool {
-    cluster.spec.paused == Some(true)
+    cluster.is_paused()
 }

@@ -16,17 +16,17 @@ use crate::{
         run_record,
         workload::{
             pods::is_plain,
-            statefulsets::{self, image, server},
+            statefulsets,
+            statefulsets::{image, server},
         },
     },
     model::{
         chart::{Chart, TemplateOwner},
-        cluster::{Cluster, ClusterSpec, ClusterStatus, OwnershipMarks},
+        cluster::{Cluster, ClusterSpec, Manager},
         fact::Fact,
         image::tag,
         kubernetes::{chart_hold::ChartHold, workload::Pod},
         names::{ClusterRef, Pool, ResourceVersion},
-        platform::OperatorProfile,
         run::record::RunRecord,
         text::sanitize::sanitized,
     },
@@ -62,7 +62,9 @@ impl<C: Clock + 'static> Kube<C> {
     /// Updates the cluster's TLS settings from the listeners in the server configuration, if those
     /// are known. This replaces the earlier guess from the container's port names.
     pub(crate) fn correct_scheme(&self, cluster: &mut Cluster) {
-        if let (Some(endpoints), Some(chart)) = (self.endpoints.get(), &mut cluster.chart) {
+        if let (Some(endpoints), Manager::Chart(chart)) =
+            (self.endpoints.get(), &mut cluster.manager)
+        {
             let is_plain = endpoints.next.is_plain;
             chart.mixed_tls = endpoints.running.values().any(|it| it.is_plain != is_plain);
             cluster.spec.plain_http = is_plain || chart.mixed_tls;
@@ -106,11 +108,8 @@ pub(crate) async fn listed(
             ..cluster_of(set, chart, reference, &pods, &Notes::new())?
         },
     };
-    if matches!(super::hold::of(set), ChartHold::Set { .. }) {
-        cluster.status.phase = Some("RolloutHeld".to_owned());
-    }
     if is_current {
-        cluster.status.current_version = Some(cluster.spec.version.clone());
+        cluster.current_version = Some(cluster.spec.version.clone());
     }
     Ok(cluster)
 }
@@ -146,27 +145,19 @@ fn cluster_of(
         uid: known(set.uid(), "uid")?,
         resource_version: ResourceVersion(known(set.resource_version(), "resourceVersion")?),
         generation: set.metadata.generation.unwrap_or_default(),
-        deleting: false,
+
         created: set.creation_timestamp().map(|it| it.0),
         spec: ClusterSpec {
             version: version(wanted.as_ref()).unwrap_or_else(|| "unknown".to_owned()),
             image: wanted.clone(),
             replicas: replicas.unwrap_or(1),
             plain_http: plain_template || mixed_tls,
-            ..ClusterSpec::default()
+            read_replicas: 0,
         },
-        status: ClusterStatus {
-            current_version: version(running),
-            ..ClusterStatus::default()
-        },
+        current_version: version(running),
         run: record.map_or(Fact::Known(None), |text| run_record::parse(text)),
         pause_requested: notes.get(PAUSE_REQUESTED).map(|text| pause_of(text)),
-        unpaused_by: None,
-        ownership_marks: OwnershipMarks::default(),
-        chart: Some(Chart { mixed_tls, ..chart }),
-        operator: OperatorProfile::default(),
-        version_owners: Vec::new(),
-        foreign_managers: Vec::new(),
+        manager: Manager::Chart(Chart { mixed_tls, ..chart }),
     })
 }
 
@@ -190,6 +181,7 @@ pub(crate) fn chart(set: &StatefulSet) -> Option<Chart> {
         headless_service: sanitized(spec.service_name.as_deref()?, LONGEST),
         owner: owner(set),
         mixed_tls: false,
+        is_held: matches!(super::hold::of(set), ChartHold::Set { .. }),
     })
 }
 
@@ -274,7 +266,7 @@ mod tests {
     #[test]
     fn the_cluster_is_derived_from_the_statefulset_of_the_chart() {
         let cluster = rendered(|_| ()).expect("the chart's");
-        let chart = cluster.chart.expect("a chart");
+        let chart = cluster.chart().expect("a chart");
         assert_eq!(
             chart.selector,
             "app.kubernetes.io/instance=bao,app.kubernetes.io/name=openbao,component=server"
@@ -312,7 +304,12 @@ mod tests {
             let cluster = rendered(|set| {
                 set["metadata"]["labels"] = json!({ mark: "bao" });
             });
-            let owner = cluster.expect("the chart's").chart.expect("a chart").owner;
+            let owner = cluster
+                .expect("the chart's")
+                .chart()
+                .expect("a chart")
+                .owner
+                .clone();
             owner.expect("an owner").to_string()
         };
         assert_eq!(
@@ -327,7 +324,8 @@ mod tests {
                         "f:spec": { "f:containers": { "k:{\"name\":\"openbao\"}": {
                             "f:image": {} } } } } } } }]);
         });
-        let chart = unmarked.expect("the chart's").chart.expect("a chart");
+        let cluster = unmarked.expect("the chart's");
+        let chart = cluster.chart().expect("a chart");
         assert_eq!(chart.owner, Some(TemplateOwner::ArgoCd));
     }
 }

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::cluster::parse;
 use crate::{
     k8s::names::NO_UID,
-    model::{cluster::Cluster, names::ClusterRef, platform::OperatorProfile},
+    model::{cluster::Cluster, names::ClusterRef, operator::profile::OperatorProfile},
     ports::PortError,
 };
 

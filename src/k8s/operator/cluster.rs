@@ -16,13 +16,16 @@ use crate::{
         workload::ownership,
     },
     model::{
-        cluster::{
-            Backup, Cluster, ClusterSpec, ClusterStatus, Condition, ControllerError,
-            ImageFailurePolicy, OperationLock, OwnershipMarks, UpgradeStatus,
-        },
+        cluster::{Cluster, ClusterSpec, Manager},
         fact::Fact,
         names::{ClusterRef, ResourceVersion},
-        platform::OperatorProfile,
+        operation_lock::OperationLock,
+        operator::{
+            OperatorCluster, OwnershipMarks,
+            profile::OperatorProfile,
+            spec::{ImageFailurePolicy, OperatorSpec},
+            status::{Backup, Condition, ControllerError, OperatorStatus, UpgradeStatus},
+        },
         run::{pause::PauseRequest, record::RunRecord},
         text::sanitize::sanitized,
     },
@@ -37,7 +40,7 @@ const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
 /// under each of their names.
 pub(crate) fn parse(
     object: &DynamicObject,
-    operator: OperatorProfile,
+    profile: OperatorProfile,
 ) -> Result<Cluster, PortError> {
     let missing = |field: &str| PortError::other(format!("the OpenBaoCluster has no {field}"));
     let meta = &object.metadata;
@@ -48,7 +51,7 @@ pub(crate) fn parse(
         let text = text.as_ref().ok_or_else(|| missing(field))?;
         Ok::<_, PortError>(sanitized(text, LONGEST))
     };
-    let status = status_of(status)?;
+
     let annotation = |key: &str| meta.annotations.as_ref().and_then(|all| all.get(key));
     Ok(Cluster {
         reference: ClusterRef {
@@ -58,41 +61,52 @@ pub(crate) fn parse(
         uid: known(&meta.uid, "uid")?,
         resource_version: ResourceVersion(known(&meta.resource_version, "resourceVersion")?),
         generation: meta.generation.unwrap_or_default(),
-        deleting: meta.deletion_timestamp.is_some(),
+
         created: meta.creation_timestamp.as_ref().map(|it| it.0),
-        spec: spec_of(spec, object).ok_or_else(|| missing("spec.version"))?,
-        status,
+        spec: parse_declared(spec).ok_or_else(|| missing("spec.version"))?,
+        current_version: text(status, "/currentVersion"),
         run: annotation(RunRecord::ANNOTATION)
             .map_or(Fact::Known(None), |text| run_record::parse(text)),
         pause_requested: annotation(PAUSE_REQUESTED).map(|text| pause_of(text)),
-        unpaused_by: ownership::unpaused_by(object),
-        ownership_marks: OwnershipMarks {
-            restore_hold: annotation("openbao.org/restore-hold").map(|text| clean(text)),
-            restore_origin: annotation("openbao.org/restore-origin").map(|text| clean(text)),
-            claimed: meta
-                .labels
-                .as_ref()
-                .and_then(|all| all.get("openbao.org/ownership-mode"))
-                .is_some_and(|mode| mode == "ClaimManaged"),
-            reconciles_policies: flag(spec, "/reconcilePolicies").unwrap_or_default(),
-        },
-        chart: None,
-        operator,
-        version_owners: ownership::version_owners(object),
-        foreign_managers: ownership::foreign(object),
+        manager: Manager::Operator(Box::new(OperatorCluster {
+            profile,
+            spec: parse_spec(spec, object),
+            status: parse_status(status)?,
+            deleting: meta.deletion_timestamp.is_some(),
+            unpaused_by: ownership::unpaused_by(object),
+            ownership_marks: OwnershipMarks {
+                restore_hold: annotation("openbao.org/restore-hold").map(|text| clean(text)),
+                restore_origin: annotation("openbao.org/restore-origin").map(|text| clean(text)),
+                claimed: meta
+                    .labels
+                    .as_ref()
+                    .and_then(|all| all.get("openbao.org/ownership-mode"))
+                    .is_some_and(|mode| mode == "ClaimManaged"),
+                reconciles_policies: flag(spec, "/reconcilePolicies").unwrap_or_default(),
+            },
+
+            version_owners: ownership::version_owners(object),
+            foreign_managers: ownership::foreign(object),
+        })),
     })
 }
 
-fn spec_of(spec: &Value, object: &DynamicObject) -> Option<ClusterSpec> {
-    let name = object.metadata.name.as_deref().unwrap_or_default();
+fn parse_declared(spec: &Value) -> Option<ClusterSpec> {
     Some(ClusterSpec {
         version: text(spec, "/version")?,
         image: text(spec, "/image"),
         replicas: number(spec, "/replicas").unwrap_or(3),
-        paused: flag(spec, "/paused"),
-        profile: text(spec, "/profile"),
+        read_replicas: number(spec, "/readReplicas/replicas").unwrap_or_default(),
         plain_http: flag(spec, "/tls/enabled") == Some(false)
             || flag(spec, "/configuration/listener/tlsDisable") == Some(true),
+    })
+}
+
+fn parse_spec(spec: &Value, object: &DynamicObject) -> OperatorSpec {
+    let name = object.metadata.name.as_deref().unwrap_or_default();
+    OperatorSpec {
+        paused: flag(spec, "/paused"),
+        profile: text(spec, "/profile"),
         acme_domain: (text(spec, "/tls/mode").as_deref() == Some("ACME"))
             .then(|| text(spec, "/tls/acme/domains/0").or_else(|| text(spec, "/tls/acme/domain")))
             .flatten(),
@@ -106,12 +120,11 @@ fn spec_of(spec: &Value, object: &DynamicObject) -> Option<ClusterSpec> {
         jwt_role: text(spec, "/upgrade/jwtAuthRole").unwrap_or_else(|| DEFAULT_ROLE.to_owned()),
         role_bindings: role_bindings::of(object),
         unseal: text(spec, "/unseal/type").unwrap_or_else(|| "static".to_owned()),
-        read_replicas: number(spec, "/readReplicas/replicas").unwrap_or_default(),
         verifies_images: is_verifying(spec, "/imageVerification"),
         job_image_policy: is_verifying(spec, JOB_VERIFICATION)
             .then(|| parse_failure_policy(spec, JOB_VERIFICATION)),
         references: references::of(spec, name),
-    })
+    }
 }
 
 const JOB_VERIFICATION: &str = "/operatorImageVerification";
@@ -134,17 +147,16 @@ pub(crate) fn image_failure_policy(object: &DynamicObject) -> ImageFailurePolicy
     parse_failure_policy(&object.data["spec"], "/imageVerification")
 }
 
-fn status_of(status: &Value) -> Result<ClusterStatus, PortError> {
+fn parse_status(status: &Value) -> Result<OperatorStatus, PortError> {
     let break_glass = flag(status, "/breakGlass/active").unwrap_or_default()
         && text(status, "/breakGlass/acknowledgedAt").is_none();
-    Ok(ClusterStatus {
+    Ok(OperatorStatus {
         phase: text(status, "/phase"),
         initialized: flag(status, "/initialized").unwrap_or_default(),
-        current_version: text(status, "/currentVersion"),
         active_leader: text(status, "/activeLeader"),
-        upgrade: status.get("upgrade").and_then(upgrade_of),
-        operation_lock: status.get("operationLock").and_then(lock_of),
-        backup: status.get("backup").and_then(backup_of),
+        upgrade: status.get("upgrade").and_then(parse_upgrade),
+        operation_lock: status.get("operationLock").and_then(parse_lock),
+        backup: status.get("backup").and_then(parse_backup),
         break_glass,
         blue_green: blue_green::status(status)?,
         accepted_strategy: text(status, "/acceptedUpgradeStrategy"),
@@ -153,11 +165,11 @@ fn status_of(status: &Value) -> Result<ClusterStatus, PortError> {
         conditions: status
             .get("conditions")
             .and_then(Value::as_array)
-            .map_or_default(|all| all.iter().filter_map(condition_of).collect()),
+            .map_or_default(|all| all.iter().filter_map(parse_condition).collect()),
     })
 }
 
-fn upgrade_of(upgrade: &Value) -> Option<UpgradeStatus> {
+fn parse_upgrade(upgrade: &Value) -> Option<UpgradeStatus> {
     if !upgrade.is_object() {
         return None;
     }
@@ -182,7 +194,7 @@ fn upgrade_of(upgrade: &Value) -> Option<UpgradeStatus> {
     })
 }
 
-fn backup_of(backup: &Value) -> Option<Backup> {
+fn parse_backup(backup: &Value) -> Option<Backup> {
     Some(Backup {
         at: time(backup, "/lastBackupTime")?,
         bytes: backup.get("lastBackupSize").and_then(Value::as_u64),
@@ -191,7 +203,7 @@ fn backup_of(backup: &Value) -> Option<Backup> {
     })
 }
 
-fn lock_of(lock: &Value) -> Option<OperationLock> {
+fn parse_lock(lock: &Value) -> Option<OperationLock> {
     Some(OperationLock {
         operation: text(lock, "/operation")?,
         holder: text(lock, "/holder").unwrap_or_default(),
@@ -200,7 +212,7 @@ fn lock_of(lock: &Value) -> Option<OperationLock> {
     })
 }
 
-fn condition_of(condition: &Value) -> Option<Condition> {
+fn parse_condition(condition: &Value) -> Option<Condition> {
     Some(Condition {
         kind: text(condition, "/type")?,
         status: text(condition, "/status")?,
@@ -284,10 +296,27 @@ mod tests {
             }),
         )
         .expect("a cluster");
-        assert_eq!(found.status.phase.as_deref(), Some("\u{fffd}[2J"));
-        let leader = found.status.active_leader.expect("a text");
+        assert_eq!(
+            found
+                .operator()
+                .expect("an operator")
+                .status
+                .phase
+                .as_deref(),
+            Some("\u{fffd}[2J")
+        );
+        let leader = found
+            .operator()
+            .expect("an operator")
+            .status
+            .active_leader
+            .clone()
+            .expect("a text");
         assert_eq!(leader.chars().count(), LONGEST);
-        assert_eq!(found.status.conditions[0].message, "a b");
+        assert_eq!(
+            found.operator().expect("an operator").status.conditions[0].message,
+            "a b"
+        );
         let why = found.run.unknown().expect("no record");
         assert!(
             why.chars().count() < 500 && !why.contains('\u{1b}'),
@@ -306,12 +335,21 @@ mod tests {
             &json!({ "openbao.org/restore-hold": "vault/r1" }),
         )
         .expect("a cluster");
-        let backup = found.status.backup.expect("a backup");
+        let backup = found
+            .operator()
+            .expect("an operator")
+            .status
+            .backup
+            .clone()
+            .expect("a backup");
         assert_eq!(backup.at.to_string(), "2026-11-23T03:00:00Z");
         assert_eq!((backup.bytes, backup.failures), (Some(1_048_576), 2));
         assert!(backup.failed.is_some_and(|why| !why.contains('\n')));
-        let marks = found.ownership_marks;
+        let marks = &found.operator().expect("an operator").ownership_marks;
         assert_eq!(marks.restore_hold.as_deref(), Some("vault/r1"));
-        assert_eq!((marks.restore_origin, marks.claimed), (None, false));
+        assert_eq!(
+            (marks.restore_origin.as_ref(), marks.claimed),
+            (None, false)
+        );
     }
 }

@@ -162,7 +162,7 @@ fn job(
         },
     });
     pod.add_to(&mut job, cluster, "validation-hook", &container);
-    if cluster.operator.confines_hooks() {
+    if (cluster.operator()).is_some_and(|it| it.profile.confines_hooks()) {
         job_pod::confine(&mut job);
     }
     job

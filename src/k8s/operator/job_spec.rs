@@ -86,7 +86,7 @@ impl Trust {
 /// The leader's revision, and the other one during a blue/green upgrade or its rollback.
 fn from_and_to(cluster: &Cluster, leader: &PodName) -> Vec<Revision> {
     let Some((blue, green)) = cluster.blue_green_revisions() else {
-        return Vec::from_iter(cluster.status.blue_revision().cloned());
+        return Vec::from_iter(cluster.blue_revision().cloned());
     };
     let green_set = green.statefulset(&cluster.reference.name);
     if leader.as_str().starts_with(&green_set) {
@@ -117,7 +117,10 @@ pub(super) fn job(
         ("CLUSTER_NAME", reference.name.clone()),
         ("CLUSTER_REPLICAS", cluster.spec.replicas.to_string()),
         ("UPGRADE_ACTION", ACTION.to_owned()),
-        ("UPGRADE_JWT_AUTH_ROLE", cluster.spec.jwt_role.clone()),
+        (
+            "UPGRADE_JWT_AUTH_ROLE",
+            cluster.login_role().unwrap_or_default().to_owned(),
+        ),
     ];
     // The executor finds the pods by their revision.
     let roles = ["UPGRADE_BLUE_REVISION", "UPGRADE_GREEN_REVISION"].into_iter();

@@ -222,7 +222,10 @@ impl<C: Clock + 'static> Kube<C> {
         leader: &PodName,
         what: &str,
     ) -> Result<(), PortError> {
-        let image = match &cluster.spec.executor_image {
+        let image = match cluster
+            .operator()
+            .and_then(|it| it.spec.executor_image.as_ref())
+        {
             Some(image) => image.clone(),
             None => executor_image(&self.own, self.operator.get(), self.group()).await?,
         };

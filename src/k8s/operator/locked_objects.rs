@@ -8,10 +8,10 @@ use serde_json::{Value, json};
 use crate::{
     k8s::{
         adapter::Kube,
-        client::wire::{self, Patch},
+        client::{wire, wire::Patch},
         names::{MAINTENANCE, MAINTENANCE_OURS, OWNER_UID},
     },
-    model::platform::OperatorProfile,
+    model::operator::profile::OperatorProfile,
     ports::{Clock, PortError, WriteMode},
 };
 

@@ -13,12 +13,14 @@ use crate::{
     k8s::{
         adapter::Kube,
         client::{errors::port_error, wire},
-        names::{self, RENDERED_IMAGE, TEMPLATE_HASH},
+        names,
+        names::{RENDERED_IMAGE, TEMPLATE_HASH},
         workload::statefulsets,
     },
     model::{
         image,
-        platform::{ApiGroup, Migration, OperatorGeneration, OperatorProfile, Support},
+        operator::profile::{Migration, OperatorGeneration, OperatorProfile, Support},
+        platform::ApiGroup,
         version::Version,
     },
     ports::{Clock, PortError},
@@ -253,10 +255,10 @@ fn choose(
 
 #[cfg(test)]
 mod tests {
+    use ApiGroup::{KubeBao, OpenBao};
     use serde_json::json;
 
     use super::*;
-    use ApiGroup::{KubeBao, OpenBao};
 
     fn found(annotations: &Value) -> Lookup {
         let object = json!({ "metadata": { "name": "prod", "annotations": annotations },

@@ -9,7 +9,7 @@ use crate::{
         errors::clean,
         fields::{at, flag, text},
     },
-    model::cluster::RoleBinding,
+    model::operator::spec::RoleBinding,
 };
 
 pub(super) fn of(object: &DynamicObject) -> Vec<RoleBinding> {

@@ -5,7 +5,7 @@
 use kube::{Client, core::DynamicObject};
 use serde_json::Value;
 
-use crate::{k8s::client::wire, model::platform::OperatorProfile, ports::PortError};
+use crate::{k8s::client::wire, model::operator::profile::OperatorProfile, ports::PortError};
 
 /// The CRD's schema differs between operator releases. This records which optional fields it has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

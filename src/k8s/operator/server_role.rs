@@ -62,7 +62,7 @@ impl<C: Clock + 'static> Kube<C> {
 
     /// Reads with the identity that writes, so that `--as-operator` needs no permission on Roles.
     async fn get_role(&self, cluster: &Cluster) -> Result<Option<Role>, PortError> {
-        if !cluster.operator.names_pods_in_role() {
+        if !(cluster.operator()).is_some_and(|it| it.profile.names_pods_in_role()) {
             return Ok(None);
         }
         let object = locate(cluster);
@@ -72,7 +72,7 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 fn locate(cluster: &Cluster) -> LockedObject<'static> {
-    let name = ServerRole::name_of(&cluster.server_account());
+    let name = ServerRole::name_for(cluster);
     let namespace = &cluster.reference.namespace;
     LockedObject {
         what: format!("role {name}"),

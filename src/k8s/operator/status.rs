@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::schema::Schema;
 use crate::{
-    model::{cluster::UpgradingReason, run::halt::Halt, version::Version},
+    model::{operator::status::UpgradingReason, run::halt::Halt, version::Version},
     ports::Progress,
 };
 

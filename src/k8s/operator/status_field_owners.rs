@@ -9,7 +9,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::core::DynamicObject;
 use serde_json::{Map, Value, json};
 
-use crate::model::platform::OperatorProfile;
+use crate::model::operator::profile::OperatorProfile;
 
 /// One controller's part of the status.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -10,9 +10,12 @@ use super::{status, status_field_owners::Plane};
 use crate::{
     k8s::{
         adapter::Kube,
-        client::wire::{self, Patch, version_of},
+        client::{
+            wire,
+            wire::{Patch, version_of},
+        },
     },
-    model::cluster::{Cluster, UpgradingReason},
+    model::{cluster::Cluster, operator::status::UpgradingReason},
     ports::{Clock, PortError, WriteMode},
 };
 

@@ -9,9 +9,10 @@ use crate::{
     k8s::{
         adapter::Kube,
         client::wire,
-        names::{self, MAINTENANCE, MAINTENANCE_OURS, OWNER_UID, core_path},
+        names,
+        names::{MAINTENANCE, MAINTENANCE_OURS, OWNER_UID, core_path},
     },
-    model::platform::Support,
+    model::operator::profile::Support,
     ports::{Clock, PortError, WriteMode},
 };
 

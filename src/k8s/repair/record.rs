@@ -135,7 +135,7 @@ impl<C: Clock + 'static> Kube<C> {
         };
         let paused = match write {
             RecordWrite::Store(_) => Some(true),
-            _ => previous.map_or(cluster.spec.paused, |it| it.paused_before),
+            _ => previous.map_or(cluster.paused(), |it| it.paused_before),
         };
         let annotations = json!({ key: text });
         let spec = json!({ "paused": paused });

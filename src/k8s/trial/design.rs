@@ -35,8 +35,10 @@ use crate::{
             server_config::{Server, ServerConfig},
             setting::Digest,
         },
-        kubernetes::probe::{Probe, Target},
-        kubernetes::workload::{self, Workload},
+        kubernetes::{
+            probe::{Probe, Target},
+            workload::{self, Workload},
+        },
         names::{PodName, Pool},
         trial::{self, Control, Design, Outcome, Unchanged},
     },
@@ -421,7 +423,7 @@ impl Candidate<'_> {
 }
 
 fn refuse_unverified(cluster: &Cluster, container: &Container, image: &str) -> Option<Outcome> {
-    let is_unverified = cluster.spec.verifies_images && container.image.as_deref() != Some(image);
+    let is_unverified = cluster.verifies_images() && container.image.as_deref() != Some(image);
     is_unverified.then(|| Outcome::NotRun(UNVERIFIED.into()))
 }
 

@@ -36,7 +36,7 @@ use crate::{
 /// voters' name keeps a revision suffix (`docs/facts/operator.md` P1).
 pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
     let base = &cluster.reference.name;
-    match (pool, cluster.status.blue_revision()) {
+    match (pool, cluster.blue_revision()) {
         (Pool::Voters, None) => base.clone(),
         (Pool::Voters, Some(revision)) => revision.statefulset(base),
         (Pool::ReadReplicas, _) => format!("{base}-read"),
@@ -49,7 +49,7 @@ pub(crate) fn name(cluster: &Cluster, pool: Pool) -> String {
 ///
 /// For a Helm chart cluster, only its own StatefulSet matches.
 pub(crate) fn belongs(object: &impl ResourceExt, cluster: &Cluster) -> bool {
-    if cluster.chart.is_some() {
+    if cluster.chart().is_some() {
         return object.uid().as_ref() == Some(&cluster.uid);
     }
     let owner = object

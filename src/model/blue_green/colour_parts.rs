@@ -72,7 +72,12 @@ impl ColourParts {
     ) -> Option<Result<String, GreenError>> {
         let text = &self.blue_config.as_ref()?.text;
         let name = &cluster.reference.name;
-        Some(green::config_for(cluster.operator, text, name, blue))
+        Some(green::config_for(
+            cluster.operator()?.profile,
+            text,
+            name,
+            blue,
+        ))
     }
 
     /// The read replicas' configuration as the operator renders it after the run. Returns `None` if
@@ -84,7 +89,7 @@ impl ColourParts {
         version: &Version,
     ) -> Option<String> {
         let text = &self.replica_config.as_ref()?.text;
-        let reloads = cluster.operator.reloads_certificates(version);
+        let reloads = cluster.operator()?.profile.reloads_certificates(version);
         green::derive_replica_config(text, &cluster.reference.name, voters, reloads)
     }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::names::PodName;
+use crate::model::{cluster::Cluster, names::PodName};
 
 /// A Role that names each pod that the servers may label.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -13,6 +13,16 @@ pub struct ServerRole {
 }
 
 impl ServerRole {
+    /// The name of the Role of a cluster's servers.
+    pub(crate) fn name_for(cluster: &Cluster) -> String {
+        let reference = &cluster.reference;
+        Self::name_of(
+            &cluster
+                .operator()
+                .map_or_default(|it| it.server_account(reference)),
+        )
+    }
+
     /// The name of the Role that the operator binds to the servers' ServiceAccount.
     pub(crate) fn name_of(account: &str) -> String {
         format!("{account}-role")

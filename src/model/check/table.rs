@@ -71,13 +71,13 @@ checks! {
     ClusterExists "cluster.exists" OfCluster(cluster::exists),
         check("the cluster exists and is not being deleted")
         .when(Unhealthy);
-    ClusterInitialized "cluster.initialized" OfCluster(cluster::initialized),
+    ClusterInitialized "cluster.initialized" OfOperator(cluster::initialized),
         check("the cluster is initialized")
         .only(Operator).when(Unhealthy);
-    ClusterProfileSet "cluster.profile-set" OfCluster(cluster::profile_set),
+    ClusterProfileSet "cluster.profile-set" OfOperator(cluster::profile_set),
         check("spec.profile is set")
         .only(Operator).when(Unhealthy);
-    ClusterStrategy "cluster.strategy" OfCluster(cluster::strategy),
+    ClusterStrategy "cluster.strategy" OfOperator(cluster::strategy),
         check("spec.upgrade.strategy matches the requested upgrade")
         .only(Operator).when(Unhealthy);
     ClusterOperationLock "cluster.operation-lock" OfCluster(cluster::operation_lock),
@@ -86,7 +86,7 @@ checks! {
     ClusterUnfinishedUpgrade "cluster.unfinished-upgrade" OfCluster(cluster::unfinished),
         check("no other upgrade is unfinished")
         .only(Operator).when(Unhealthy);
-    ClusterBreakGlass "cluster.break-glass" OfCluster(cluster::break_glass),
+    ClusterBreakGlass "cluster.break-glass" OfOperator(cluster::break_glass),
         check("the operator is not in break-glass mode")
         .only(Operator).when(Unhealthy);
     ClusterPausedBy "cluster.paused-by" OfCluster(cluster::paused_by),
@@ -95,26 +95,26 @@ checks! {
     ClusterNotPausedByOther "cluster.not-paused-by-other" OfCluster(cluster::not_paused_by_other),
         check("spec.paused was not set outside baoctl")
         .only(Operator).when(Unhealthy);
-    ClusterGitopsOwner "cluster.gitops-owner" OfCluster(cluster::gitops_owner),
+    ClusterGitopsOwner "cluster.gitops-owner" OfOperator(cluster::gitops_owner),
         check("no GitOps tool owns spec.version")
         .only(Operator).when(Unhealthy);
     ClusterLease "cluster.lease" Any(cluster::lease),
         check("no other baoctl process holds the Lease")
         .when(Unhealthy).without_resource();
-    ClusterRestore "cluster.restore" OfCluster(ownership_marks::restore),
+    ClusterRestore "cluster.restore" OfOperator(ownership_marks::restore),
         check("the cluster is not locked by a restore and was not created by one")
         .only(Operator).when(Unhealthy);
-    ClusterClaim "cluster.claim" OfCluster(ownership_marks::claim),
+    ClusterClaim "cluster.claim" OfOperator(ownership_marks::claim),
         check("the cluster is not managed by a claim")
         .only(Operator).when(Unhealthy);
-    ClusterPolicies "cluster.policies" OfCluster(ownership_marks::policies),
+    ClusterPolicies "cluster.policies" OfOperator(ownership_marks::policies),
         check("the operator's OpenBao policies are reconciled")
         .only(Operator).when(Unhealthy);
-    ClusterMigration "cluster.migration" OfCluster(operator::no_migration),
+    ClusterMigration "cluster.migration" OfOperator(operator::no_migration),
         check("the cluster is not migrating between API groups")
         .only(Operator).when(Unhealthy).waivable(Never);
 
-    OperatorRelease "operator.release" OfCluster(operator::release),
+    OperatorRelease "operator.release" OfOperator(operator::release),
         check("baoctl is tested beside the operator's minor version")
         .only(Operator);
     OperatorReconciled "operator.reconciled" Any(operator::reconciled),
@@ -129,7 +129,7 @@ checks! {
     ImagePinned "image.pinned" OfCluster(operator::pinned),
         check("the image has a digest, if the cluster verifies images")
         .only(Operator);
-    ImageJobs "image.jobs" OfCluster(job_images::check),
+    ImageJobs "image.jobs" OfOperator(job_images::check),
         check("the images of the hook and the step-down Job are verified, if the cluster requires that")
         .only(Operator);
     OperatorSpec "operator.spec" Any(pending_spec::check),
@@ -297,7 +297,7 @@ checks! {
     BackupSnapshot "backup.snapshot" Any(backup::snapshot),
         check("a snapshot will be taken if one is required")
         .excused_by(&[OtherStorage]).waivable(Never);
-    BackupRecent "backup.recent" Any(backup::recent),
+    BackupRecent "backup.recent" OfOperator(backup::recent),
         check("the operator's last backup is recent")
         .only(Operator);
     BackupSpace "backup.space" Any(backup::space),

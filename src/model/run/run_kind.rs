@@ -88,7 +88,7 @@ impl RunKind {
 impl RunRecord {
     /// Returns true if this run needs the operator paused, but `spec.paused` is not true.
     pub(crate) fn is_unpaused(&self, cluster: &Cluster) -> bool {
-        self.kind().replaces_operator() && cluster.spec.paused != Some(true)
+        self.kind().replaces_operator() && !cluster.is_paused()
     }
 
     pub(crate) const fn kind(&self) -> RunKind {

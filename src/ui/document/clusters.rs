@@ -2,9 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{cluster::Cluster, exit_code::ExitCode, fact::Fact, names::ClusterRef};
-
 use super::{API_VERSION, ErrorBody, VersionDataUse};
+use crate::model::{
+    cluster::{Cluster, Manager},
+    exit_code::ExitCode,
+    fact::Fact,
+    names::ClusterRef,
+};
 
 /// The result of `status --all-namespaces`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -125,11 +129,14 @@ impl ClusterSummary {
         let Some(cluster) = cluster.known() else {
             return summary;
         };
-        let status = &cluster.status;
-        summary.current_version.clone_from(&status.current_version);
+
+        summary.current_version.clone_from(&cluster.current_version);
         summary.spec_version = Some(cluster.spec.version.clone());
-        summary.phase.clone_from(&status.phase);
-        summary.paused = cluster.spec.paused == Some(true);
+        summary.phase = match &cluster.manager {
+            Manager::Chart(it) => it.is_held.then(|| "RolloutHeld".to_owned()),
+            Manager::Operator(it) => it.status.phase.clone(),
+        };
+        summary.paused = cluster.is_paused();
         let begun = |to: String, by: &str| {
             let by = by.to_owned();
             Some(Unfinished { to, by })

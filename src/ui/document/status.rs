@@ -3,15 +3,15 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 use crate::model::{
-    advice::next_step::{self, NextStep},
+    advice::{next_step, next_step::NextStep},
     assessment::{Assessment, ProblemId},
     blue_green::{
         blue_green_run::Until,
         revision::Revision,
         status::{BlueGreenPhase, Colour},
     },
-    cluster::{Condition, OperationLock},
     cluster_health::ClusterHealth,
     exit_code::ExitCode,
     explanation::Explanation,
@@ -19,11 +19,11 @@ use crate::model::{
     kubernetes::chart_hold::ALL_PODS,
     names::{ClusterRef, PodName},
     observation::Observation,
+    operation_lock::OperationLock,
+    operator::status::Condition,
     run::{past_run::PastRun, pause::PauseRequest, record::RunRecord, way_back::WayBack},
     version::Version,
 };
-
-use super::{API_VERSION, ErrorBody, PodRole, PodStatus, pod_status::pods};
 
 /// The result of `status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -230,18 +230,20 @@ impl UpgradeStatus {
         let mut view = Self::new(ExitCode::Ok);
         match &observed.cluster {
             Fact::Known(cluster) => {
-                let status = &cluster.status;
                 view.cluster = Some(cluster.reference.clone());
                 view.spec_version = Some(cluster.spec.version.clone());
-                view.current_version.clone_from(&status.current_version);
-                view.phase.clone_from(&status.phase);
-                view.paused = cluster.spec.paused;
+                view.current_version.clone_from(&cluster.current_version);
+
+                view.paused = cluster.paused();
                 view.pause_requested.clone_from(&cluster.pause_requested);
-                view.operation_lock.clone_from(&status.operation_lock);
-                view.degraded = status
-                    .condition("Degraded")
-                    .filter(|condition| condition.status == "True")
-                    .cloned();
+                view.operation_lock = cluster.lock().cloned();
+                if let Some(status) = cluster.operator().map(|it| &it.status) {
+                    view.phase.clone_from(&status.phase);
+                    view.degraded = status
+                        .condition("Degraded")
+                        .filter(|condition| condition.status == "True")
+                        .cloned();
+                }
                 match &cluster.run {
                     Fact::Known(run) => view.run.clone_from(run),
                     Fact::Unknown(why) => view.run_unreadable = Some(why.clone()),
@@ -347,7 +349,7 @@ impl UpgradeStatus {
 }
 
 fn template(observed: &Observation) -> Option<TemplateStatus> {
-    let chart = observed.cluster.known()?.chart.as_ref()?;
+    let chart = observed.cluster.known()?.chart()?;
     let voters = observed.voters.known().filter(|it| it.is_observed())?;
     let behind = voters.pods.iter();
     let behind = behind.filter(|pod| pod.revision != voters.update_revision);
@@ -372,7 +374,7 @@ fn blue_green(observed: &Observation) -> Option<ColoursStatus> {
         Some(revision) if *revision == green => Some(Colour::Green),
         _ => None,
     };
-    let status = cluster.status.blue_green.as_ref();
+    let status = cluster.blue_green();
     let phase = status.and_then(|status| status.phase.clone());
     let is_rolling_back = matches!(
         phase,

@@ -549,7 +549,11 @@ fn malformed_operator_policies_deployments_and_crds_are_sanitized_or_rejected() 
         }
     });
     let mut nameless = cluster(&server);
-    nameless.spec.executor_image = None;
+    nameless
+        .operator_mut()
+        .expect("an operator")
+        .spec
+        .executor_image = None;
     feed("the operator's executor image", &spoiling(), |spoiling| {
         let gone = || {
             (

@@ -21,7 +21,7 @@ use baoctl::{
             revision::Revision,
             status::{BlueGreenPhase, BlueGreenStatus, Colour},
         },
-        cluster::{Cluster, OperationLock},
+        cluster::Cluster,
         fact::Fact,
         kubernetes::{
             volume::Volume,
@@ -29,6 +29,7 @@ use baoctl::{
         },
         names::{PodName, PodRef, ResourceVersion},
         observation::Observation,
+        operation_lock::OperationLock,
         run::{
             action::MemberChange,
             record::{PinnedTarget, RunRecord},
@@ -90,8 +91,8 @@ impl Fixed {
             .flat_map(|revision| revision.pods("prod", replicas))
             .collect();
         let mut cluster = cluster(replicas);
-        cluster.spec.blue_green = true;
-        cluster.spec.paused = Some(true);
+        cluster.operator_mut().expect("an operator").spec.blue_green = true;
+        cluster.operator_mut().expect("an operator").spec.paused = Some(true);
         Self {
             world,
             versions,
@@ -241,8 +242,8 @@ impl Fixed {
         cluster.spec.version = self.version(s.declared).to_string();
         cluster.spec.image = Some(image(self.version(s.declared)));
         let run = s.record.map(|record| self.run(record));
-        let status = &mut cluster.status;
-        status.current_version = Some(self.version(s.current).to_string());
+        cluster.current_version = Some(self.version(s.current).to_string());
+        let status = &mut cluster.operator_mut().expect("an operator").status;
         let holder = run.as_ref().filter(|_| s.locked).map(RunRecord::holder);
         status.operation_lock = holder.map(|holder| OperationLock {
             operation: "Upgrade".to_owned(),

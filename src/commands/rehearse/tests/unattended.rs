@@ -457,7 +457,7 @@ fn a_pause_in_the_spec_stays_until_its_person_ends_it() {
     );
     set_paused(&cluster, false);
     assert_eq!(restarts(&mut cluster, OPERATED), 0);
-    assert_eq!(cluster.discovered().spec.paused, Some(false));
+    assert_eq!(cluster.discovered().paused(), Some(false));
 
     set_paused(&cluster, true);
     sync(&mut cluster, "2.6.2");
@@ -475,7 +475,12 @@ fn a_halt_outlasts_the_operators_reset_of_its_condition() {
     cluster.world.lock().kubernetes.faults().crashing = [(image, 1)].into();
     assert_eq!(cluster.paste(OPERATED), HALTED, "{}", cluster.report());
     sync(&mut cluster, "2.6.2");
-    let status = cluster.discovered().status;
+    let status = cluster
+        .discovered()
+        .operator()
+        .expect("an operator")
+        .status
+        .clone();
     assert_eq!(
         status.condition("Degraded").expect("a condition").status,
         "False"

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::model::{
+    cluster::Manager,
     config::{
         pending_change::{Difference, Pending, TemplateDifference},
         server_config::{self, SealStatus, ServerConfig},
@@ -14,7 +15,8 @@ impl Case {
     /// A chart cluster that `prod-0` leads, with one server on each node.
     pub(super) fn on_three_nodes(cordoned: &[u32]) -> Self {
         let mut case = Self::healthy();
-        case.world.cluster().chart = Some(Chart {
+        case.world.cluster().manager = Manager::Chart(Chart {
+            is_held: false,
             selector: String::new(),
             headless_service: "prod".to_owned(),
             owner: None,

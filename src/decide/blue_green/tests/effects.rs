@@ -1,17 +1,21 @@
 //! Applies the effect of each blue/green action to the test fixture.
 
-use super::hook::job;
-use super::stage::{Stage, file, set, volumes};
-use crate::decide::example_parts::{node, peer};
-use crate::model::{
-    blue_green::{hook::HookState, revision::Revision, status::BlueGreenPhase},
-    cluster::OperationLock,
-    fact::Fact,
-    kubernetes::workload::{Pod, Workload},
-    names::PodName,
-    run::{
-        action::{Action, ColourPart, MemberChange},
-        record::RunRecord,
+use super::{
+    hook::job,
+    stage::{Stage, file, set, volumes},
+};
+use crate::{
+    decide::example_parts::{node, peer},
+    model::{
+        blue_green::{hook::HookState, revision::Revision, status::BlueGreenPhase},
+        fact::Fact,
+        kubernetes::workload::{Pod, Workload},
+        names::PodName,
+        operation_lock::OperationLock,
+        run::{
+            action::{Action, ColourPart, MemberChange},
+            record::RunRecord,
+        },
     },
 };
 
@@ -22,7 +26,7 @@ impl Stage {
         self.world.history.acted(action, now);
         match action {
             Action::WritePhase { status } => {
-                self.world.cluster().status.blue_green = Some((**status).clone());
+                self.world.operator().status.blue_green = Some((**status).clone());
                 self.name_voters();
             }
             Action::Declare {
@@ -96,7 +100,7 @@ impl Stage {
             }
             Action::TakeLock { .. } => {
                 let holder = self.world.run.holder();
-                self.world.cluster().status.operation_lock = Some(OperationLock {
+                self.world.operator().status.operation_lock = Some(OperationLock {
                     operation: "Upgrade".to_owned(),
                     holder,
                     message: None,
@@ -105,9 +109,8 @@ impl Stage {
             }
             Action::Complete => {
                 let version = self.world.run.target.version.to_string();
-                let status = &mut self.world.cluster().status;
-                status.current_version = Some(version);
-                status.operation_lock = None;
+                self.world.cluster().current_version = Some(version);
+                self.world.operator().status.operation_lock = None;
             }
             Action::RunHook { .. } => {
                 let run = self.world.run.id.clone();
@@ -154,7 +157,7 @@ impl Stage {
 
     /// Whether blue is being removed or has been removed.
     pub(super) fn is_cleaning_up(&mut self) -> bool {
-        let status = self.world.cluster().status.blue_green.clone();
+        let status = self.world.cluster().blue_green().cloned();
         let green = self.green.clone();
         status.is_some_and(|it| {
             it.phase == Some(BlueGreenPhase::Cleanup) || it.blue_revision == Some(green)
@@ -183,7 +186,7 @@ impl Stage {
 
     /// Makes `observed.voters` the StatefulSet that the OpenBaoCluster's status names as blue.
     fn name_voters(&mut self) {
-        let status = self.world.cluster().status.blue_green.clone();
+        let status = self.world.cluster().blue_green().cloned();
         let blue = status
             .and_then(|status| status.blue_revision)
             .expect("a revision");

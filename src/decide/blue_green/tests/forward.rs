@@ -165,7 +165,7 @@ fn until_ready_stops_before_promotion_and_until_cutover_continues() {
     );
     let phase = stage
         .world
-        .cluster()
+        .operator()
         .status
         .blue_green
         .clone()

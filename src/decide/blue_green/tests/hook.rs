@@ -3,16 +3,18 @@
 use std::time::Duration;
 
 use super::{codes, index, stage::Stage};
-use crate::decide::{Decision, example::start};
-use crate::model::{
-    blue_green::{
-        blue_green_run::Until,
-        hook::{HookJob, HookState},
-        status::PromotionHook,
+use crate::{
+    decide::{Decision, example::start},
+    model::{
+        blue_green::{
+            blue_green_run::Until,
+            hook::{HookJob, HookState},
+            status::PromotionHook,
+        },
+        fact::Fact,
+        names::ResourceVersion,
+        run::{action::Action, halt::HaltReason},
     },
-    fact::Fact,
-    names::ResourceVersion,
-    run::{action::Action, halt::HaltReason},
 };
 
 /// A hook Job that belongs to `run` and is in `state`.
@@ -38,7 +40,7 @@ fn failed() -> HookState {
 /// A cluster whose spec has a pre-promotion hook.
 fn hooked() -> Stage {
     let mut stage = Stage::of("2.6.2");
-    let spec = &mut stage.world.cluster().spec.blue_green_spec;
+    let spec = &mut stage.world.operator().spec.blue_green_spec;
     spec.pre_promotion_hook = Some(PromotionHook {
         image: "check:1".to_owned(),
         command: Vec::new(),

@@ -1,13 +1,15 @@
 //! Tests of abort and rollback, which use the upgrade's steps with blue and green swapped.
 
 use super::stage::Stage;
-use crate::decide::Decision;
-use crate::model::{
-    blue_green::{blue_green_run::Until, status::BlueGreenStatus},
-    fact::Fact,
-    run::{
-        action::{Action, MemberChange},
-        halt::HaltReason,
+use crate::{
+    decide::Decision,
+    model::{
+        blue_green::{blue_green_run::Until, status::BlueGreenStatus},
+        fact::Fact,
+        run::{
+            action::{Action, MemberChange},
+            halt::HaltReason,
+        },
     },
 };
 
@@ -36,7 +38,7 @@ fn an_abort_before_promotion_removes_green_and_leaves_blue_unchanged() {
     );
     let cluster = stage.world.cluster();
     assert_eq!(cluster.spec.version, "2.6.2");
-    assert_eq!(cluster.status.current_version.as_deref(), Some("2.6.2"));
+    assert_eq!(cluster.current_version.as_deref(), Some("2.6.2"));
 }
 
 #[test]
@@ -164,7 +166,7 @@ fn a_rollback_restores_spec_version_only_after_green_has_no_voters() {
             },
         ) = decision
         {
-            let status = stage.world.cluster().status.blue_green.as_ref();
+            let status = stage.world.cluster().blue_green();
             assert!(status.is_some_and(BlueGreenStatus::is_idle));
         }
         *decision == Decision::Done

@@ -2,28 +2,30 @@
 
 use std::time::Duration;
 
-use crate::decide::{
-    Decision,
-    example::{Example, image, start},
-    example_parts::{blue_green_run, node, peer, pod},
-};
-use crate::model::{
-    blue_green::{
-        blue_green_run::BlueGreenRun,
-        colour_parts::ColourParts,
-        config_file::ConfigFile,
-        public_service::{Endpoint, PublicService},
-        revision::Revision,
-        status::BlueGreenStatus,
+use crate::{
+    decide::{
+        Decision,
+        example::{Example, image, start},
+        example_parts::{blue_green_run, node, peer, pod},
     },
-    fact::Fact,
-    kubernetes::{
-        volume::Volume,
-        workload::{UpdateStrategy, Workload},
+    model::{
+        blue_green::{
+            blue_green_run::BlueGreenRun,
+            colour_parts::ColourParts,
+            config_file::ConfigFile,
+            public_service::{Endpoint, PublicService},
+            revision::Revision,
+            status::BlueGreenStatus,
+        },
+        fact::Fact,
+        kubernetes::{
+            volume::Volume,
+            workload::{UpdateStrategy, Workload},
+        },
+        names::{PodName, ResourceVersion},
+        run::intent::Order,
+        server::raft::{Autopilot, Membership},
     },
-    names::{PodName, ResourceVersion},
-    run::intent::Order,
-    server::raft::{Autopilot, Membership},
 };
 
 /// The example cluster with a blue and a green revision.
@@ -61,9 +63,10 @@ impl Stage {
         let cluster = world.cluster();
         cluster.spec.version = from.to_owned();
         cluster.spec.image = Some(image(from));
-        cluster.spec.blue_green = true;
-        cluster.status.upgrade = None;
-        cluster.status.blue_green = Some(BlueGreenStatus::at_rest(blue.clone(), Some(image(from))));
+        cluster.operated().spec.blue_green = true;
+        cluster.operated().status.upgrade = None;
+        cluster.operated().status.blue_green =
+            Some(BlueGreenStatus::at_rest(blue.clone(), Some(image(from))));
         cluster.run = Fact::Known(Some(run));
         let set = set(&blue, from);
         world.observed.nodes = set

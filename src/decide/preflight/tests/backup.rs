@@ -7,9 +7,9 @@ use crate::{
     decide::example::start,
     model::{
         check::finding::Verdict,
-        cluster::Backup,
         fact::Fact,
         names::PodName,
+        operator::status::Backup,
         server::{node::NodeView, raft::Autopilot},
     },
 };
@@ -17,8 +17,8 @@ use crate::{
 /// Configures a daily backup that last succeeded `hours` ago.
 fn backed_up(f: &mut Healthy, hours: u64, failures: u32) {
     let cluster = f.world.cluster();
-    cluster.spec.backup_schedule = Some("0 3 * * *".to_owned());
-    cluster.status.backup = Some(Backup {
+    cluster.operated().spec.backup_schedule = Some("0 3 * * *".to_owned());
+    cluster.operated().status.backup = Some(Backup {
         at: start() - Duration::from_secs(hours * 3600),
         bytes: Some(100 * 1024 * 1024),
         failures,
@@ -53,7 +53,7 @@ fn a_missing_failing_or_over_a_day_old_backup_causes_a_warning() {
         &[
             (|_| {}, Verdict::Skipped),
             (
-                |f| f.world.cluster().spec.backup_schedule = Some("0 3 * * *".to_owned()),
+                |f| f.world.operator().spec.backup_schedule = Some("0 3 * * *".to_owned()),
                 Verdict::Warn,
             ),
             (|f| backed_up(f, 24, 0), Verdict::Pass),

@@ -102,7 +102,7 @@ fn the_most_fundamental_cause_is_the_one_reported() {
 fn an_unrelated_failure_is_still_reported() {
     let findings = Healthy::new().findings(|f| {
         no_login(f, "denied");
-        f.world.cluster().deleting = true;
+        f.world.operator().deleting = true;
     });
     assert_eq!(
         causes(&findings),

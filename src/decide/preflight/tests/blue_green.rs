@@ -3,22 +3,24 @@
 use std::time::Duration;
 
 use super::{Healthy, Mutation, each_is};
-use crate::decide::{example::image, example_parts::blue_green_run};
-use crate::model::{
-    blue_green::{
-        blue_green_run::Until,
-        colour_parts::ColourParts,
-        hook::{HookJob, HookState},
-        revision::Revision,
-        status::PromotionHook,
+use crate::{
+    decide::{example::image, example_parts::blue_green_run},
+    model::{
+        blue_green::{
+            blue_green_run::Until,
+            colour_parts::ColourParts,
+            hook::{HookJob, HookState},
+            revision::Revision,
+            status::PromotionHook,
+        },
+        check::finding::Verdict,
+        fact::Fact,
+        kubernetes::{
+            room::{Limit, Quota, Room},
+            volume::Volume,
+        },
+        names::ResourceVersion,
     },
-    check::finding::Verdict,
-    fact::Fact,
-    kubernetes::{
-        room::{Limit, Quota, Room},
-        volume::Volume,
-    },
-    names::ResourceVersion,
 };
 
 /// Sets up an idle blue cluster and a blue/green run to 2.7.2.
@@ -26,7 +28,7 @@ fn with_blue_green(f: &mut Healthy) {
     let blue = Revision::of("2.6.2", &image("2.6.2"), 3);
     let green = Revision::of("2.7.2", &image("2.7.2"), 3);
     f.world.voters_mut().name = blue.statefulset("prod");
-    f.world.cluster().spec.blue_green = true;
+    f.world.operator().spec.blue_green = true;
     f.world.observed.colour_parts = Fact::Known(Some(ColourParts {
         public_service: None,
         server_role: Fact::Known(None),
@@ -62,21 +64,21 @@ fn a_blue_green_run_requires_the_blue_green_strategy_on_the_cluster() {
         (
             |f| {
                 with_blue_green(f);
-                f.world.cluster().spec.blue_green = false;
+                f.world.operator().spec.blue_green = false;
             },
             Verdict::Fail,
         ),
         (
             |f| {
                 with_blue_green(f);
-                f.world.cluster().status.accepted_strategy = Some("RollingUpdate".to_owned());
+                f.world.operator().status.accepted_strategy = Some("RollingUpdate".to_owned());
             },
             Verdict::Fail,
         ),
         (
             |f| {
                 with_blue_green(f);
-                f.world.cluster().status.accepted_strategy = Some("BlueGreen".to_owned());
+                f.world.operator().status.accepted_strategy = Some("BlueGreen".to_owned());
             },
             Verdict::Pass,
         ),
@@ -126,7 +128,7 @@ fn the_voter_statefulset_must_belong_to_a_revision_of_the_run() {
 /// Configures a hook, and adds a leftover Job with the same name from another run.
 fn with_hook(f: &mut Healthy) {
     with_blue_green(f);
-    f.world.cluster().spec.blue_green_spec.pre_promotion_hook = Some(PromotionHook {
+    f.world.operator().spec.blue_green_spec.pre_promotion_hook = Some(PromotionHook {
         image: "smoke:1".to_owned(),
         command: Vec::new(),
         args: Vec::new(),

@@ -1,12 +1,12 @@
 //! Tests with an OpenBaoCluster that a restore, a claim or policy reconciliation controls.
 
 use super::{Healthy, each_is};
-use crate::model::{check::finding::Verdict, cluster::Condition, fact::Fact};
+use crate::model::{check::finding::Verdict, fact::Fact, operator::status::Condition};
 
 fn policies(f: &mut Healthy, status: &str) {
     let cluster = f.world.cluster();
-    cluster.ownership_marks.reconciles_policies = true;
-    cluster.status.conditions.push(Condition {
+    cluster.operated().ownership_marks.reconciles_policies = true;
+    cluster.operated().status.conditions.push(Condition {
         kind: "PolicyReconciliationReady".to_owned(),
         status: status.to_owned(),
         reason: "Drift".to_owned(),
@@ -26,11 +26,11 @@ fn a_cluster_locked_or_created_by_a_restore_fails_the_check() {
         &[
             (|_| {}, Verdict::Pass),
             (
-                |f| f.world.cluster().ownership_marks.restore_hold = Some("vault/r1".to_owned()),
+                |f| f.world.operator().ownership_marks.restore_hold = Some("vault/r1".to_owned()),
                 Verdict::Fail,
             ),
             (
-                |f| f.world.cluster().ownership_marks.restore_origin = Some("vault/r1".to_owned()),
+                |f| f.world.operator().ownership_marks.restore_origin = Some("vault/r1".to_owned()),
                 Verdict::Fail,
             ),
             (unseen, Verdict::Unknown),
@@ -45,7 +45,7 @@ fn a_cluster_managed_by_a_claim_fails_the_check() {
         &[
             (|_| {}, Verdict::Pass),
             (
-                |f| f.world.cluster().ownership_marks.claimed = true,
+                |f| f.world.operator().ownership_marks.claimed = true,
                 Verdict::Fail,
             ),
             (unseen, Verdict::Unknown),
@@ -70,7 +70,7 @@ fn policies_are_checked_only_if_the_operator_reconciles_them() {
 #[test]
 fn the_remedy_for_a_restore_lock_is_the_acknowledge_annotation() {
     let finding = Healthy::new().finding("cluster.restore", |f| {
-        f.world.cluster().ownership_marks.restore_hold = Some("vault/r1".to_owned());
+        f.world.operator().ownership_marks.restore_hold = Some("vault/r1".to_owned());
     });
     let remedy = finding.remedy.expect("a remedy");
     assert!(

@@ -6,14 +6,14 @@ use crate::{
     model::{
         blue_green::status::{BlueGreenPhase, BlueGreenStatus},
         check::{finding::Verdict, waiver::Waiver},
-        cluster::OperationLock,
         fact::Fact,
+        operation_lock::OperationLock,
         run::{intent::Order, record::SnapshotRecord},
     },
 };
 
 fn lock(f: &mut Healthy, holder: &str) {
-    f.world.cluster().status.operation_lock = Some(OperationLock {
+    f.world.operator().status.operation_lock = Some(OperationLock {
         operation: "Upgrade".to_owned(),
         holder: holder.to_owned(),
         message: Some("pod 2".to_owned()),
@@ -24,7 +24,7 @@ fn lock(f: &mut Healthy, holder: &str) {
 /// Adds the status of an unfinished upgrade that the operator started.
 fn unfinished(f: &mut Healthy) {
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
-    f.world.cluster().status.upgrade = world.cluster().status.upgrade.take();
+    f.world.operator().status.upgrade = world.operator().status.upgrade.take();
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn an_unfinished_upgrade_passes_only_with_a_matching_resume_or_a_take_over() {
             ),
             (
                 |f| {
-                    f.world.cluster().status.blue_green = Some(BlueGreenStatus {
+                    f.world.operator().status.blue_green = Some(BlueGreenStatus {
                         phase: Some(BlueGreenPhase::Idle),
                         ..BlueGreenStatus::default()
                     });
@@ -106,12 +106,12 @@ fn a_rolling_run_fails_if_the_accepted_strategy_is_blue_green() {
         &[
             (
                 |f| {
-                    f.world.cluster().status.accepted_strategy = Some("RollingUpdate".to_owned());
+                    f.world.operator().status.accepted_strategy = Some("RollingUpdate".to_owned());
                 },
                 Verdict::Pass,
             ),
             (
-                |f| f.world.cluster().status.accepted_strategy = Some("BlueGreen".to_owned()),
+                |f| f.world.operator().status.accepted_strategy = Some("BlueGreen".to_owned()),
                 Verdict::Fail,
             ),
         ],
@@ -124,16 +124,16 @@ fn a_paused_cluster_causes_a_warning_unless_the_run_is_resuming() {
         "cluster.not-paused-by-other",
         &[
             (
-                |f| f.world.cluster().spec.paused = Some(true),
+                |f| f.world.operator().spec.paused = Some(true),
                 Verdict::Warn,
             ),
             (
-                |f| f.world.cluster().spec.paused = Some(false),
+                |f| f.world.operator().spec.paused = Some(false),
                 Verdict::Pass,
             ),
             (
                 |f| {
-                    f.world.cluster().spec.paused = Some(true);
+                    f.world.operator().spec.paused = Some(true);
                     f.resuming = true;
                 },
                 Verdict::Pass,
@@ -153,7 +153,7 @@ fn gitops_tools_are_detected_by_their_field_manager_names() {
         ("helm", Verdict::Pass),
     ] {
         let verdict = Healthy::new().verdict("cluster.gitops-owner", |f| {
-            f.world.cluster().version_owners = vec![owner.to_owned()];
+            f.world.operator().version_owners = vec![owner.to_owned()];
         });
         assert_eq!(verdict, wanted, "{owner}");
     }
@@ -170,7 +170,7 @@ fn a_held_lease_causes_a_warning_that_names_the_holder() {
 
 #[test]
 fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
-    let demand = |f: &mut Healthy| f.world.cluster().spec.pre_upgrade_snapshot = true;
+    let demand = |f: &mut Healthy| f.world.operator().spec.pre_upgrade_snapshot = true;
     let verdict = |mutate: Mutation| {
         Healthy::new().verdict("backup.snapshot", |f| {
             demand(f);

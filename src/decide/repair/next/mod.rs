@@ -190,8 +190,8 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
             return Decision::Wait(format!("cannot read the cluster: {why}"));
         }
     };
-    if cluster.platform().is_reconciled() && cluster.spec.paused != Some(true) {
-        let by = cluster.unpaused_by.as_deref().unwrap_or("another client");
+    if cluster.is_reconciled() && !cluster.is_paused() {
+        let by = cluster.unpaused_by().unwrap_or("another client");
         let refusal = Refusal::new(format!("{by} has unpaused the operator"));
         return Decision::Fail(refusal.hint("Suspend the tool that manages the OpenBaoCluster"));
     }

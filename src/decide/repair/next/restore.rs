@@ -11,6 +11,7 @@ use crate::{
     },
     model::{
         assessment::ProblemId,
+        cluster::Cluster,
         names::{PodName, PodRef},
         repair::{Goal, Repair, SealKey, Step},
         server::raft::quorum,
@@ -282,14 +283,10 @@ impl Pass<'_> {
     /// The chart stops a server with a signal, on which it hands over. The operator's pod does not.
     fn delete_leader(self, leader: &PodRef) -> Decision {
         let delete = Decision::Act(Act::Delete(vec![leader.clone()]));
-        let is_chart = self
-            .view
-            .observed
-            .cluster
-            .known()
-            .is_some_and(|it| it.chart.is_some());
+        let cluster = self.view.observed.cluster.known();
+        let hands_over = cluster.is_some_and(Cluster::has_pre_stop_hook);
         match self.memory.since(&Act::HandOver) {
-            _ if is_chart || self.set.replicas == 1 => delete,
+            _ if hands_over || self.set.replicas == 1 => delete,
             None => Decision::Act(Act::HandOver),
             Some(_) => self.after(
                 Grace::Confirmation,

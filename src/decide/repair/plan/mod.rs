@@ -21,8 +21,7 @@ use crate::{
     },
     model::{
         advice::command::Command,
-        assessment::Assessment,
-        assessment::ProblemId,
+        assessment::{Assessment, ProblemId},
         cluster::Cluster,
         kubernetes::workload::Workload,
         names::PodName,
@@ -157,7 +156,7 @@ pub(crate) fn propose(
         started_at: request.at,
         goal: request.goal.clone(),
         file: request.snapshot.as_ref().map(|it| it.record.file.clone()),
-        paused_before: cluster.spec.paused,
+        paused_before: cluster.paused(),
         cluster_id,
         image: view.leader().or(newest).and_then(|it| it.image.clone()),
         seal: pins::working_seal(&request.id, view),

@@ -28,7 +28,7 @@ impl Draft<'_> {
     fn restores(&mut self, pods: &[PodName]) -> Result<(), Refusal> {
         let snapshot = self.request.snapshot.as_ref();
         let snapshot = snapshot.ok_or_else(|| Refusal::usage("no snapshot was given"))?;
-        if let Some(lock) = &self.cluster.status.operation_lock {
+        if let Some(lock) = self.cluster.lock() {
             return Err(self.status(format!(
                 "{} holds the operation lock for {}",
                 lock.holder, lock.operation
@@ -77,19 +77,17 @@ impl Draft<'_> {
             }
             // The operator rolls out a new image at once, and the old version cannot lead with the
             // current data.
-            self.warnings
-                .push(if self.cluster.platform().has_user_template() {
-                    format!(
-                        "{why}. To return to {stored}, set that image first, and pass \
-                         --reinitialize"
-                    )
-                } else {
-                    format!(
-                        "{why}. To return to {stored}, restore into a new cluster as \
-                         docs/guides/snapshots.md describes. Do not lower this cluster's version, \
-                         because no server could lead"
-                    )
-                });
+            self.warnings.push(if self.cluster.has_user_template() {
+                format!(
+                    "{why}. To return to {stored}, set that image first, and pass --reinitialize"
+                )
+            } else {
+                format!(
+                    "{why}. To return to {stored}, restore into a new cluster as \
+                     docs/guides/snapshots.md describes. Do not lower this cluster's version, \
+                     because no server could lead"
+                )
+            });
         }
         match limits::check_liveness(self.request, self.view) {
             Ok(warning) => self.warnings.extend(warning),
@@ -167,7 +165,6 @@ impl Draft<'_> {
                     let hint = "To return to an older version, pass --reinitialize instead";
                     it.steps(
                         self.cluster
-                            .platform()
                             .has_user_template()
                             .then(|| NextStep::note(hint)),
                     )
@@ -183,7 +180,7 @@ impl Draft<'_> {
         let Some((first, others)) = pods.split_first() else {
             return Err(Refusal::new("the StatefulSet has no replicas"));
         };
-        let is_reconciled = self.cluster.platform().is_reconciled();
+        let is_reconciled = self.cluster.is_reconciled();
         // The operator also adds servers under a partition, and removes it only after they are Ready.
         let is_harmless = (is_reconciled || self.set.partition() == Some(ALL_PODS))
             && !self.set.withholds_template();

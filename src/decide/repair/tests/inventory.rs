@@ -271,7 +271,7 @@ fn a_recovery_waits_until_the_new_volumes_cannot_hold_a_quorum() {
 fn a_recovery_succeeds_only_if_every_server_has_its_marker() {
     let mut repair = quorum().at(|it| *it == Step::Verify);
     let mut case = member();
-    case.world.cluster().spec.paused = Some(true);
+    case.world.operator().spec.paused = Some(true);
     let memory = Memory {
         committed: Some(0),
         ..Memory::default()

@@ -6,6 +6,7 @@ use crate::{
     model::{
         advice::next_step::{self, NextStep},
         chart::{Chart, TemplateOwner},
+        cluster::Manager,
         config::store::Store,
         kubernetes::workload::UpdateStrategy,
         repair::{ClaimState, FileOperation, MountedStore, Stage},
@@ -54,7 +55,8 @@ fn sets_tag(steps: &[NextStep], tag: &str) -> bool {
 impl Case {
     fn use_chart(&mut self) {
         self.world.observed.membership = Fact::not_read("no Raft");
-        self.world.cluster().chart = Some(Chart {
+        self.world.cluster().manager = Manager::Chart(Chart {
+            is_held: false,
             selector: String::new(),
             headless_service: String::new(),
             owner: Some(TemplateOwner::HelmRelease("prod".to_owned())),

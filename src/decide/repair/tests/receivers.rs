@@ -12,7 +12,7 @@ fn compare(answers: &[Option<bool>], seconds: u64, change: Change) -> Decision {
     repair.steps.truncate(repair.done);
     repair.steps.push(Step::Compare);
     case.world = Example::of("2.6.2", answers.len().try_into().expect("a few servers"));
-    case.world.cluster().spec.paused = Some(true);
+    case.world.operator().spec.paused = Some(true);
     change(&mut case);
     for (ordinal, answer) in (0..).zip(answers) {
         match answer {

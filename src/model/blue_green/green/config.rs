@@ -1,7 +1,7 @@
 //! Derives green's server configuration from blue's.
 
 use super::GreenError;
-use crate::model::{blue_green::revision::Revision, platform::OperatorProfile};
+use crate::model::{blue_green::revision::Revision, operator::profile::OperatorProfile};
 
 /// The settings that green adds to blue's storage stanza. `retry_join_as_non_voter` makes a green
 /// server join as a non-voter. `election_timeout`, which only older operators add, keeps the server
@@ -202,7 +202,7 @@ service_registration "kubernetes" {
     #[test]
     fn green_has_no_election_timeout_under_a_later_operator() {
         let operator = OperatorProfile {
-            generation: crate::model::platform::OperatorGeneration::RecordsTemplate,
+            generation: crate::model::operator::profile::OperatorGeneration::RecordsTemplate,
             ..OperatorProfile::default()
         };
         let blue = Revision::named("b1").expect("a revision");

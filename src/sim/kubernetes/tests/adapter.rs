@@ -2,7 +2,6 @@
 //! against the simulated API server.
 
 use super::world::{Shared, World};
-use crate::sim::kubernetes::{Caller, Key, Kind, Lock, fixture::Fixture};
 use crate::{
     k8s::Kube,
     model::{
@@ -19,6 +18,7 @@ use crate::{
         Checkpoints, Clock, Freshness, PortError, Progress, Workloads,
         WriteMode::{DryRun, Real},
     },
+    sim::kubernetes::{Caller, Key, Kind, Lock, fixture::Fixture},
 };
 
 const IMAGE: &str = "docker.io/openbao/openbao:2.7.2";
@@ -106,12 +106,12 @@ async fn a_complete_leader_last_upgrade_leaves_only_the_original_field_managers(
         .await
         .expect("begun");
     let seen = cluster(&kube).await;
-    assert_eq!(seen.spec.paused, Some(true));
     assert_eq!(
-        seen.status
-            .operation_lock
-            .as_ref()
-            .map(|l| l.holder.as_str()),
+        seen.operator().expect("an operator").spec.paused,
+        Some(true)
+    );
+    assert_eq!(
+        seen.lock().map(|l| l.holder.as_str()),
         Some("baoctl/jane/r1")
     );
     kube.declare(&seen, "2.7.2", Some(IMAGE), Real)
@@ -151,15 +151,21 @@ async fn a_complete_leader_last_upgrade_leaves_only_the_original_field_managers(
     let seen = cluster(&kube).await;
     kube.complete(&seen, "2.7.2", Real).await.expect("complete");
     let seen = cluster(&kube).await;
-    assert_eq!(seen.status.upgrade, None);
-    assert_eq!(seen.status.operation_lock, None);
+    assert_eq!(seen.operator().expect("an operator").status.upgrade, None);
+    assert_eq!(
+        seen.operator().expect("an operator").status.operation_lock,
+        None
+    );
     kube.relinquish(&seen, None, Real)
         .await
         .expect("relinquished");
     let seen = cluster(&kube).await;
-    assert_eq!(seen.spec.paused, None);
-    assert_eq!(seen.status.current_version.as_deref(), Some("2.7.2"));
-    assert_eq!(seen.foreign_managers, Vec::<String>::new());
+    assert_eq!(seen.operator().expect("an operator").spec.paused, None);
+    assert_eq!(seen.current_version.as_deref(), Some("2.7.2"));
+    assert_eq!(
+        seen.operator().expect("an operator").foreign_managers,
+        Vec::<String>::new()
+    );
     let mut left = managers(&shared);
     let mut before = at_rest;
     left.sort();

@@ -62,8 +62,8 @@ fn pods() -> Value {
 async fn a_blue_green_cluster_is_parsed_before_and_after_its_first_upgrade() {
     let api = Api::default();
     let before = cluster(&api, &api.kube_in("vaultbg", false), "bg-at-rest-2.6.2").await;
-    assert!(before.spec.blue_green);
-    let spec = &before.spec.blue_green_spec;
+    assert!(before.operator().expect("an operator").spec.blue_green);
+    let spec = &before.operator().expect("an operator").spec.blue_green_spec;
     assert!(spec.auto_promote && !spec.pre_upgrade_snapshot);
     assert_eq!(spec.max_job_failures, 5);
     let ten = Duration::from_secs(10);
@@ -71,12 +71,15 @@ async fn a_blue_green_cluster_is_parsed_before_and_after_its_first_upgrade() {
     assert_eq!(spec.pre_promotion_hook, None);
     assert_eq!(spec.auto_rollback, AutoRollback::default());
     // The operator creates `status.blueGreen` when the first upgrade starts.
-    assert_eq!(before.status.blue_green, None);
-    assert_eq!(before.status.blue_revision(), None);
+    assert_eq!(
+        before.operator().expect("an operator").status.blue_green,
+        None
+    );
+    assert_eq!(before.blue_revision(), None);
 
     let after = cluster(&api, &api.kube_in("vaultbg", false), "bg-after-2.7.2").await;
     let image = "docker.io/openbao/openbao:2.7.2";
-    let found = after.status.blue_green.clone().expect("a status");
+    let found = after.blue_green().cloned().expect("a status");
     assert_eq!(
         found,
         BlueGreenStatus {

@@ -295,7 +295,7 @@ async fn a_status_write_uses_the_operators_field_manager_and_keeps_unknown_field
     };
     api.asked();
     let now = "2026-11-23T12:00:00.7Z".parse().expect("a time");
-    let status = cluster.status.blue_green.clone().expect("a status");
+    let status = cluster.blue_green().cloned().expect("a status");
     let wanted = BlueGreenStatus {
         green_revision: Some(green()),
         rollback_reason: None,

@@ -28,17 +28,59 @@ async fn an_idle_cluster_is_parsed_with_no_upgrade_or_lock() {
     assert_eq!(api.only().line, CR);
     assert_eq!(cluster.reference.to_string(), "vault/prod");
     assert_eq!(cluster.spec.version, "2.6.2");
-    assert_eq!(cluster.spec.paused, None);
-    assert_eq!(cluster.spec.jwt_role, "openbao-operator-upgrade");
-    assert_eq!(cluster.status.current_version.as_deref(), Some("2.6.2"));
-    assert_eq!(cluster.status.phase.as_deref(), Some("Running"));
-    assert_eq!(cluster.status.upgrade, None);
-    assert_eq!(cluster.status.operation_lock, None);
-    assert_eq!(cluster.status.workload_error, None);
+    assert_eq!(cluster.operator().expect("an operator").spec.paused, None);
+    assert_eq!(
+        cluster.operator().expect("an operator").spec.jwt_role,
+        "openbao-operator-upgrade"
+    );
+    assert_eq!(cluster.current_version.as_deref(), Some("2.6.2"));
+    assert_eq!(
+        cluster
+            .operator()
+            .expect("an operator")
+            .status
+            .phase
+            .as_deref(),
+        Some("Running")
+    );
+    assert_eq!(
+        cluster.operator().expect("an operator").status.upgrade,
+        None
+    );
+    assert_eq!(
+        cluster
+            .operator()
+            .expect("an operator")
+            .status
+            .operation_lock,
+        None
+    );
+    assert_eq!(
+        cluster
+            .operator()
+            .expect("an operator")
+            .status
+            .workload_error,
+        None
+    );
     assert_eq!(cluster.run, Fact::Known(None));
-    assert_eq!(cluster.version_owners, ["kubectl-client-side-apply"]);
-    assert!(cluster.foreign_managers.is_empty());
-    let degraded = cluster.status.condition("Degraded").expect("a condition");
+    assert_eq!(
+        cluster.operator().expect("an operator").version_owners,
+        ["kubectl-client-side-apply"]
+    );
+    assert!(
+        cluster
+            .operator()
+            .expect("an operator")
+            .foreign_managers
+            .is_empty()
+    );
+    let degraded = cluster
+        .operator()
+        .expect("an operator")
+        .status
+        .condition("Degraded")
+        .expect("a condition");
     assert_eq!(
         (degraded.status.as_str(), degraded.reason.as_str()),
         ("False", "Reconciling")
@@ -54,16 +96,36 @@ async fn a_stuck_operator_upgrade_is_parsed_with_its_failure_and_lock() {
         .cluster(Freshness::Watched)
         .await
         .expect("a cluster");
-    let upgrade = cluster.status.upgrade.expect("an upgrade");
+    let upgrade = cluster
+        .operator()
+        .expect("an operator")
+        .status
+        .upgrade
+        .clone()
+        .expect("an upgrade");
     assert_eq!(upgrade.current_partition, 1);
     assert_eq!(upgrade.completed_pods, [2, 1]);
     assert_eq!(upgrade.failure_reason.as_deref(), Some("UpgradeFailed"));
-    let lock = cluster.status.operation_lock.expect("a lock");
+    let lock = cluster
+        .operator()
+        .expect("an operator")
+        .status
+        .operation_lock
+        .clone()
+        .expect("a lock");
     assert_eq!(lock.holder, "openbaocluster/upgrade");
-    assert_eq!(cluster.foreign_managers, ["openbao-upgrade-manager"]);
-    assert_eq!(cluster.version_owners, ["kubectl-patch"]);
+    assert_eq!(
+        cluster.operator().expect("an operator").foreign_managers,
+        ["openbao-upgrade-manager"]
+    );
+    assert_eq!(
+        cluster.operator().expect("an operator").version_owners,
+        ["kubectl-patch"]
+    );
     assert_eq!(
         cluster
+            .operator()
+            .expect("an operator")
             .status
             .admin_ops_error
             .as_ref()
@@ -89,7 +151,13 @@ async fn a_cluster_with_a_structured_failure_and_invalid_annotations_is_parsed()
         .cluster(Freshness::Fresh)
         .await
         .expect("a cluster");
-    let upgrade = cluster.status.upgrade.expect("an upgrade");
+    let upgrade = cluster
+        .operator()
+        .expect("an operator")
+        .status
+        .upgrade
+        .clone()
+        .expect("an upgrade");
     assert_eq!(upgrade.failure_reason.as_deref(), Some("StepDownTimeout"));
     assert!(cluster.run.unknown().is_some(), "unreadable is not absent");
     let request = cluster.pause_requested.expect("a request is honoured");
@@ -334,7 +402,11 @@ async fn the_executor_image_is_not_taken_from_a_deployment_that_imitates_the_ope
         let kube = api.kube();
         api.answer(200, one("at-rest-2.6.2/openbaoclusters"));
         let mut cluster = kube.cluster(Freshness::Fresh).await.expect("a cluster");
-        cluster.spec.executor_image = None;
+        cluster
+            .operator_mut()
+            .expect("an operator")
+            .spec
+            .executor_image = None;
         api.refuse(404, "jobs.batch not found")
             .answer(200, list(&policies))
             .answer(200, list(std::slice::from_ref(&planted)));

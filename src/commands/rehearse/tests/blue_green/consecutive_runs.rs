@@ -191,7 +191,7 @@ async fn drive(
         let replicas = scenario.cluster.replicas;
         RunRecord {
             from_image: Some(present.clone()),
-            paused_before: cluster.spec.paused,
+            paused_before: cluster.paused(),
             waivers: vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot],
             blue_green: Some(BlueGreenRun {
                 blue: Revision::of(&scenario.cluster.version.to_string(), &present, replicas),

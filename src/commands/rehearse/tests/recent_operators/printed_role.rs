@@ -9,7 +9,7 @@ use crate::{
         rbac::{Account, for_cluster},
         rehearse::process::USER,
     },
-    model::{platform::OperatorGeneration, rights::Purpose},
+    model::{operator::profile::OperatorGeneration, rights::Purpose},
     sim::kubernetes::Kind,
 };
 
@@ -27,7 +27,8 @@ fn upgrades_with_printed_role(shape: &str, spec: &Value, generation: Option<Oper
     let mut cluster = cluster(shape);
     cluster.edit_spec(spec);
     let mut found = cluster.discovered();
-    found.operator.generation = generation.unwrap_or(found.operator.generation);
+    let profile = &mut found.operator_mut().expect("an operator").profile;
+    profile.generation = generation.unwrap_or(profile.generation);
     for role in for_cluster(&found, Purpose::Rolling, &Account::default(), &[]).roles {
         cluster.world.lock().kubernetes.bind_role(USER, role);
     }

@@ -1,0 +1,169 @@
+//! Which operator manages a cluster, and what it can do.
+//!
+//! Everything that differs between operator releases is a method of [`OperatorProfile`].
+//! `k8s::operator::profile` discovers the profile.
+
+use serde::{Deserialize, Serialize};
+
+use crate::model::{platform::ApiGroup, version::Version};
+
+/// A range of operator releases, named after the behaviour by which baoctl detects it. Each
+/// generation also has the features of the earlier ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum OperatorGeneration {
+    /// The oldest releases, which show none of the behaviour of the later generations.
+    #[default]
+    Initial,
+    /// Writes `status.observedGeneration`.
+    ObservesGeneration,
+    /// Writes `status.acceptedUpgradeStrategy`, from 0.4.2.
+    AcceptsStrategy,
+    /// Records the rendered image on each StatefulSet, from 0.6.
+    RecordsTemplate,
+    /// Records a hash of the voters' template, from 0.6.3.
+    GuardsTemplate,
+}
+
+/// Why a cluster must not be changed while it moves between API groups.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Migration {
+    /// The OpenBaoCluster exists in both groups.
+    UnderWay,
+    /// The OpenBaoCluster may also exist in this API group, but the user is not allowed to check.
+    NotRuledOut(ApiGroup),
+}
+
+/// How well baoctl knows an operator.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Support {
+    /// Nothing shows a release after [`OperatorProfile::NEWEST_TESTED`].
+    #[default]
+    Known,
+    /// The operator has this later major and minor version, but shows no other protocol.
+    Untested(u64, u64),
+    /// The operator keeps state that baoctl's writes would contradict (P65).
+    UnknownProtocol,
+}
+
+/// The operator that manages a cluster, discovered from the cluster's objects.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct OperatorProfile {
+    /// The API group of the cluster's OpenBaoCluster.
+    pub group: ApiGroup,
+    /// The range of operator releases, which determines the behaviour to expect.
+    pub generation: OperatorGeneration,
+    /// Set if the cluster is, or may be, moving between API groups. It must not be changed then.
+    pub migration: Option<Migration>,
+    /// Whether baoctl can work beside this operator.
+    #[serde(default)]
+    pub support: Support,
+}
+
+/// The P numbers refer to `docs/facts/operator.md`.
+impl OperatorProfile {
+    /// The major and minor version of the newest operator that the tests run beside.
+    pub(crate) const NEWEST_TESTED: (u64, u64) = (0, 7);
+    /// The field manager of everything that the operator creates.
+    pub(crate) const MANAGER: &'static str = "openbao-operator";
+    /// The field manager of the upgrade progress.
+    pub(crate) const ADMIN_OPS_MANAGER: &'static str = "openbao-adminops-controller";
+    /// The field manager of the operation lock, if it has its own.
+    pub(crate) const LOCK_MANAGER: &'static str = "openbao-operationlock-controller";
+    /// The field manager of the phase, the current version and the conditions.
+    pub(crate) const STATUS_MANAGER: &'static str = "openbao-status-controller";
+
+    fn is_since(self, generation: OperatorGeneration) -> bool {
+        self.generation >= generation
+    }
+
+    /// Returns true if the operator writes the operation lock with a separate field manager (P16).
+    pub(crate) fn has_lock_manager(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
+    /// Returns true if the operator finishes its own rolling upgrades (P28), and waits for a retry
+    /// request after a failure (P27).
+    pub(crate) fn finishes_rolling_upgrades(self) -> bool {
+        self.is_since(OperatorGeneration::AcceptsStrategy)
+    }
+
+    /// Returns true if `status.upgrade` reports a failure only in `failure`, and has no
+    /// `lastErrorReason` (P43).
+    pub(crate) fn has_only_failure_field(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// Returns true if the operator still renders the pod template while an upgrade is marked as
+    /// failed, without replacing any pods. Such an operator also records what it rendered (P45).
+    pub(crate) fn renders_held_templates(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// Returns true if the operator refuses to continue an upgrade whose template it did not render
+    /// (P45).
+    pub(crate) fn guards_template(self) -> bool {
+        self.is_since(OperatorGeneration::GuardsTemplate)
+    }
+
+    /// Returns true if the operator renders different TLS listeners for these two versions (P46).
+    pub(crate) fn changes_listener(self, one: &Version, other: &Version) -> bool {
+        self.reloads_certificates(one) != self.reloads_certificates(other)
+    }
+
+    /// Returns true if the operator lets this version reload its certificate files (P46).
+    pub(crate) fn reloads_certificates(self, version: &Version) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate) && version.line() >= (2, 7)
+    }
+
+    /// Returns true if the operator refuses a rolling upgrade between these versions. It then does
+    /// not render the pod template either (P47).
+    pub(crate) fn refuses_upgrade(self, from: &Version, to: &Version) -> bool {
+        self.group >= ApiGroup::KubeBao && from.line() < (2, 6) && to.line() >= (2, 6)
+    }
+
+    /// Returns true if updating the OpenBaoCluster may need permissions on the objects that its
+    /// spec references (P48). Operator 0.3 introduced this requirement. baoctl cannot tell 0.3 from
+    /// the releases just before it, so those also return true.
+    pub(crate) fn authorizes_references(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
+    /// Returns true if the operator may mark its objects with `openbao.org/owner-uid`, an
+    /// annotation that other users cannot set (P49). Operator 0.4.0 introduced it. Earlier releases
+    /// of the same generation also return true, but they ignore the annotation.
+    pub(crate) fn marks_owned_objects(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
+    /// Returns true if an object without `openbao.org/owner-uid` may remain. In the old API group, it would
+    /// block the migration (P44).
+    pub(crate) fn keeps_unmarked_objects(self) -> bool {
+        self.group >= ApiGroup::KubeBao
+    }
+
+    /// Returns true if the operator validates the version and the image before it renders anything, and
+    /// clears `status.workload.lastError` once it succeeds (P37, P66).
+    pub(crate) fn validates_target(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
+    /// Returns true if the operator limits a hook's resources and makes its root file system
+    /// read-only (P63). Operator 0.5 does too, but baoctl cannot tell it from 0.4.2.
+    pub(crate) fn confines_hooks(self) -> bool {
+        self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// Returns true if the servers' Role names each pod that they may label (P60).
+    pub(crate) fn names_pods_in_role(self) -> bool {
+        self.is_since(OperatorGeneration::ObservesGeneration)
+    }
+
+    /// Returns true if the operator gives green's configuration a longer election timeout (P34).
+    pub(crate) fn delays_green_elections(self) -> bool {
+        !self.is_since(OperatorGeneration::RecordsTemplate)
+    }
+}
