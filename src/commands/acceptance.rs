@@ -15,10 +15,7 @@ use crate::{
     engine,
     engine::Stop,
     error::Error,
-    model::{
-        advice::command::Command, exit_code::ExitCode, operator::status::ControllerError,
-        platform::Platform,
-    },
+    model::{advice::command::Command, exit_code::ExitCode, operator::status::ControllerError},
     ports::{Clock, Freshness},
 };
 
@@ -32,8 +29,7 @@ pub(super) async fn await_operator<T: Transport, C: Clock + Clone + 'static>(
     done: &str,
     known: Option<&ControllerError>,
 ) -> Result<Option<String>, Error> {
-    if !matches!(session.cluster.platform(), Platform::Operator(it) if it.renders_held_templates())
-    {
+    if !(session.cluster.operator()).is_some_and(|it| it.profile.records_applied_spec()) {
         return Ok(None);
     }
     let clock = &session.kubernetes.clock;

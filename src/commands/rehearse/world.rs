@@ -9,8 +9,12 @@ use crate::{
     engine,
     error::Error,
     model::{
-        exit_code::ExitCode, image::repository, names::Pool, operator::profile::OperatorGeneration,
-        platform::ApiGroup, run::intent::StepDownVia,
+        exit_code::ExitCode,
+        image::repository,
+        names::Pool,
+        operator::profile::{OperatorGeneration, OperatorProfile, Protocol},
+        platform::ApiGroup,
+        run::intent::StepDownVia,
     },
     ports::Freshness,
     sim::{
@@ -57,7 +61,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
         (Some(_), Some(running)) => (Strategy::Chart, running),
         _ => (Strategy::default(), &cluster.spec.version),
     };
-    let profile = cluster.operator().map_or_default(|it| it.profile);
+
     Ok(Shape {
         name: cluster.reference.name.clone(),
         namespace: cluster.reference.namespace.clone(),
@@ -72,14 +76,7 @@ pub(super) async fn like(target: &TargetArgs, name: &str) -> Result<Shape, Error
         replicas: voters.replicas,
         leader: leader.pod.ordinal,
         read_replicas: cluster.spec.read_replicas,
-        operator: match (profile.group, profile.generation) {
-            (ApiGroup::KubeBao, _) => OperatorState::V0_7,
-            (_, OperatorGeneration::RecordsTemplate | OperatorGeneration::GuardsTemplate) => {
-                OperatorState::V0_6
-            }
-            (_, OperatorGeneration::AcceptsStrategy) => OperatorState::Since0_4,
-            _ => OperatorState::Before0_4,
-        },
+        operator: simulate_operator(cluster.operator().map_or_default(|it| it.profile)),
         grace_period: u32::try_from(voters.grace_seconds).ok(),
         min_ready_seconds: voters.min_ready_seconds,
         retention: voters.retention,
@@ -97,5 +94,18 @@ pub(super) const fn order_name(order: OrderArg) -> &'static str {
         OrderArg::Auto => "auto",
         OrderArg::ReverseOrdinal => "reverse-ordinal",
         OrderArg::LeaderLast => "leader-last",
+    }
+}
+
+/// The simulated operator that is closest to a real one.
+const fn simulate_operator(profile: OperatorProfile) -> OperatorState {
+    use OperatorGeneration::{
+        AcceptsStrategy, GuardsTemplate, Initial, ObservesGeneration, RecordsTemplate,
+    };
+    match (profile.protocol, profile.group) {
+        (Protocol::Partition(_), ApiGroup::KubeBao) | (Protocol::Unknown, _) => OperatorState::V0_7,
+        (Protocol::Partition(RecordsTemplate | GuardsTemplate), _) => OperatorState::V0_6,
+        (Protocol::Partition(AcceptsStrategy), _) => OperatorState::Since0_4,
+        (Protocol::Partition(Initial | ObservesGeneration), _) => OperatorState::Before0_4,
     }
 }

@@ -8,12 +8,11 @@ use crate::model::{
     advice::{command::Command, next_step::NextStep},
     cluster::Cluster,
     fact::Fact,
-    operator::profile::{OperatorProfile, Support},
-    platform::Platform,
+    operator::profile::{OperatorProfile, Protocol},
 };
 
 pub(crate) fn is_unknown(cluster: &Cluster) -> bool {
-    matches!(cluster.platform(), Platform::Operator(it) if it.support == Support::UnknownProtocol)
+    (cluster.operator()).is_some_and(|it| it.profile.protocol == Protocol::Unknown)
 }
 
 /// Why no upgrade or repair may change the cluster, and what works instead.

@@ -15,11 +15,7 @@ use crate::{
             missing_flag::MissingFlag,
         },
         cluster::Cluster,
-        operator::{
-            OperatorCluster,
-            profile::{OperatorProfile, Support},
-            spec::ImageFailurePolicy,
-        },
+        operator::{OperatorCluster, profile::OperatorProfile, spec::ImageFailurePolicy},
         run::{intent::DriverChange, run_kind::RunKind},
     },
 };
@@ -46,7 +42,7 @@ pub(super) fn release(
     const ID: CheckId = CheckId::OperatorRelease;
     let (major, minor) = OperatorProfile::NEWEST_TESTED;
     let tested = format!("{major}.{minor}");
-    let Support::Untested(major, minor) = operator.profile.support else {
+    let Some((major, minor)) = operator.profile.untested_release else {
         return Finding::pass(ID, format!("nothing shows a release after {tested}"));
     };
     let message = format!(

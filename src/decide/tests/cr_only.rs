@@ -7,6 +7,7 @@ use crate::{
     model::{
         fact::Fact,
         operation_lock::OperationLock,
+        operator::profile::{OperatorGeneration, Protocol},
         run::{
             action::Action,
             intent::{DriverChange, Order},
@@ -104,8 +105,7 @@ fn cr_only_is_refused_unless_the_operator_would_replace_exactly_one_pod() {
     world.voters_mut().replicas = 3;
     world.voters_mut().pods[1].revision = "prod-2.6.2".to_owned();
     assert!(refused(&mut world).is_some_and(|why| why.contains("only one old pod")));
-    world.operator().profile.generation =
-        crate::model::operator::profile::OperatorGeneration::AcceptsStrategy;
+    world.operator().profile.protocol = Protocol::Partition(OperatorGeneration::AcceptsStrategy);
     assert!(refused(&mut world).is_some_and(|why| why.contains("acceptedUpgradeStrategy")));
 }
 

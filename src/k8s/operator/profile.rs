@@ -19,7 +19,7 @@ use crate::{
     },
     model::{
         image,
-        operator::profile::{Migration, OperatorGeneration, OperatorProfile, Support},
+        operator::profile::{Migration, OperatorGeneration, OperatorProfile, Protocol},
         platform::ApiGroup,
         version::Version,
     },
@@ -153,22 +153,26 @@ pub(crate) fn of_object(object: &DynamicObject) -> OperatorProfile {
     let group = group.unwrap_or_default();
     OperatorProfile {
         group,
-        generation: generation(group, Some(object), &[]),
+        protocol: detect_protocol(group, Some(object), &[]),
         migration: None,
-        support: support(Some(object), &[]),
+        untested_release: None,
     }
 }
 
-fn support(object: Option<&DynamicObject>, sets: &[Rc<StatefulSet>]) -> Support {
+fn detect_protocol(
+    group: ApiGroup,
+    object: Option<&DynamicObject>,
+    sets: &[Rc<StatefulSet>],
+) -> Protocol {
     if object.is_some_and(|it| has_later_protocol(&it.data["status"])) {
-        return Support::UnknownProtocol;
+        return Protocol::Unknown;
     }
-    match sets.iter().filter_map(|it| rendering_release(it)).max() {
-        Some((major, minor)) if (major, minor) > OperatorProfile::NEWEST_TESTED => {
-            Support::Untested(major, minor)
-        }
-        _ => Support::Known,
-    }
+    Protocol::Partition(detect_generation(group, object, sets))
+}
+
+fn find_untested_release(sets: &[Rc<StatefulSet>]) -> Option<(u64, u64)> {
+    let newest = sets.iter().filter_map(|it| rendering_release(it)).max();
+    newest.filter(|it| *it > OperatorProfile::NEWEST_TESTED)
 }
 
 /// Whether the operator after 0.7 has written the status (P65). If it was installed during a pause, it has
@@ -192,7 +196,7 @@ fn rendering_release(set: &StatefulSet) -> Option<(u64, u64)> {
     Some(image::tag(own)?.parse::<Version>().ok()?.line())
 }
 
-fn generation(
+fn detect_generation(
     group: ApiGroup,
     object: Option<&DynamicObject>,
     sets: &[Rc<StatefulSet>],
@@ -247,9 +251,9 @@ fn choose(
     });
     OperatorProfile {
         group,
-        generation: generation(group, object, sets),
+        protocol: detect_protocol(group, object, sets),
         migration: object.and(migration),
-        support: support(object, sets),
+        untested_release: find_untested_release(sets),
     }
 }
 
@@ -326,20 +330,17 @@ mod tests {
     #[test]
     fn only_the_operators_init_image_shows_an_untested_release() {
         for (image, expected) in [
-            ("mirror/kubebao/openbao-init:0.8.1", Support::Untested(0, 8)),
-            (
-                "mirror/openbao-init:1.0.0@sha256:00",
-                Support::Untested(1, 0),
-            ),
-            ("mirror/kubebao/openbao-init:0.7.9", Support::Known),
-            ("mirror/kubebao/openbao-init:edge", Support::Known),
-            ("busybox:1.37.0", Support::Known),
+            ("mirror/kubebao/openbao-init:0.8.1", Some((0, 8))),
+            ("mirror/openbao-init:1.0.0@sha256:00", Some((1, 0))),
+            ("mirror/kubebao/openbao-init:0.7.9", None),
+            ("mirror/kubebao/openbao-init:edge", None),
+            ("busybox:1.37.0", None),
         ] {
             let pod =
                 json!({ "containers": [], "initContainers": [{ "name": "a", "image": image }] });
             let set = json!({ "spec": { "selector": {}, "template": { "spec": pod } } });
             let set = Rc::new(serde_json::from_value(set).expect("a StatefulSet"));
-            assert_eq!(support(None, &[set]), expected, "{image}");
+            assert_eq!(find_untested_release(&[set]), expected, "{image}");
         }
     }
 
@@ -347,7 +348,7 @@ mod tests {
     fn the_generation_is_the_newest_for_which_there_is_evidence() {
         let generation = |group, annotations: Value| {
             let lookups = [(group, found(&json!({})))];
-            choose(&lookups, &set(group, &annotations), None).generation
+            choose(&lookups, &set(group, &annotations), None).protocol
         };
         let expected = [
             (OpenBao, json!({}), OperatorGeneration::AcceptsStrategy),
@@ -364,7 +365,10 @@ mod tests {
             (KubeBao, json!({}), OperatorGeneration::GuardsTemplate),
         ];
         for (group, annotations, expected) in expected {
-            assert_eq!(generation(group, annotations), expected);
+            assert_eq!(
+                generation(group, annotations),
+                Protocol::Partition(expected)
+            );
         }
     }
 }

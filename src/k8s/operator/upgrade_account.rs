@@ -12,7 +12,7 @@ use crate::{
         names,
         names::{MAINTENANCE, MAINTENANCE_OURS, OWNER_UID, core_path},
     },
-    model::operator::profile::Support,
+    model::operator::profile::Protocol,
     ports::{Clock, PortError, WriteMode},
 };
 
@@ -21,8 +21,8 @@ impl<C: Clock + 'static> Kube<C> {
         let name = names::upgrade_account(&self.reference);
         let what = format!("serviceaccount {name}");
         let path = core_path(&self.reference.namespace, "serviceaccounts", &name);
-        let may_create = self.may_create_account.get()
-            && self.operator_profile().support != Support::UnknownProtocol;
+        let may_create =
+            self.may_create_account.get() && self.operator_profile().protocol != Protocol::Unknown;
         match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
             Ok(None) if !may_create => return Err(PortError::NotFound(what)),
             Ok(None) => {}

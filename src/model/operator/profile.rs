@@ -3,14 +3,13 @@
 //! Everything that differs between operator releases is a method of [`OperatorProfile`].
 //! `k8s::operator::profile` discovers the profile.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use crate::model::{platform::ApiGroup, version::Version};
 
-/// A range of operator releases, named after the behaviour by which baoctl detects it. Each
+/// A range of releases with [`Protocol::Partition`], named after the behaviour by which baoctl detects it. Each
 /// generation also has the features of the earlier ones.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize)]
 pub enum OperatorGeneration {
     /// The oldest releases, which show none of the behaviour of the later generations.
     #[default]
@@ -26,8 +25,7 @@ pub enum OperatorGeneration {
 }
 
 /// Why a cluster must not be changed while it moves between API groups.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub enum Migration {
     /// The OpenBaoCluster exists in both groups.
     UnderWay,
@@ -35,32 +33,34 @@ pub enum Migration {
     NotRuledOut(ApiGroup),
 }
 
-/// How well baoctl knows an operator.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Support {
-    /// Nothing shows a release after [`OperatorProfile::NEWEST_TESTED`].
-    #[default]
-    Known,
-    /// The operator has this later major and minor version, but shows no other protocol.
-    Untested(u64, u64),
+/// How an operator performs an upgrade, and so how baoctl works beside it. A later protocol can remove
+/// features of an earlier one, so protocols have no order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+pub enum Protocol {
+    /// Up to 0.7. The operator lowers the StatefulSet's partition, or runs a blue/green upgrade. A run
+    /// takes its lock and writes its status.
+    Partition(OperatorGeneration),
     /// The operator keeps state that baoctl's writes would contradict (P65).
-    UnknownProtocol,
+    Unknown,
+}
+
+impl Default for Protocol {
+    fn default() -> Self {
+        Self::Partition(OperatorGeneration::default())
+    }
 }
 
 /// The operator that manages a cluster, discovered from the cluster's objects.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize)]
 pub struct OperatorProfile {
     /// The API group of the cluster's OpenBaoCluster.
     pub group: ApiGroup,
-    /// The range of operator releases, which determines the behaviour to expect.
-    pub generation: OperatorGeneration,
+    /// The behaviour to expect.
+    pub protocol: Protocol,
     /// Set if the cluster is, or may be, moving between API groups. It must not be changed then.
     pub migration: Option<Migration>,
-    /// Whether baoctl can work beside this operator.
-    #[serde(default)]
-    pub support: Support,
+    /// The major and minor version, if the operator shows one after [`Self::NEWEST_TESTED`].
+    pub untested_release: Option<(u64, u64)>,
 }
 
 /// The P numbers refer to `docs/facts/operator.md`.
@@ -76,8 +76,20 @@ impl OperatorProfile {
     /// The field manager of the phase, the current version and the conditions.
     pub(crate) const STATUS_MANAGER: &'static str = "openbao-status-controller";
 
+    /// Whether the operator has a feature of this generation that later protocols keep.
     fn is_since(self, generation: OperatorGeneration) -> bool {
-        self.generation >= generation
+        match self.protocol {
+            Protocol::Partition(own) => own >= generation,
+            Protocol::Unknown => true,
+        }
+    }
+
+    /// Whether the operator has a feature of this generation that ends with the protocol.
+    fn is_partition_since(self, generation: OperatorGeneration) -> bool {
+        match self.protocol {
+            Protocol::Partition(own) => own >= generation,
+            Protocol::Unknown => false,
+        }
     }
 
     /// Returns true if the operator writes the operation lock with a separate field manager (P16).
@@ -88,7 +100,7 @@ impl OperatorProfile {
     /// Returns true if the operator finishes its own rolling upgrades (P28), and waits for a retry
     /// request after a failure (P27).
     pub(crate) fn finishes_rolling_upgrades(self) -> bool {
-        self.is_since(OperatorGeneration::AcceptsStrategy)
+        self.is_partition_since(OperatorGeneration::AcceptsStrategy)
     }
 
     /// Returns true if `status.upgrade` reports a failure only in `failure`, and has no
@@ -98,15 +110,20 @@ impl OperatorProfile {
     }
 
     /// Returns true if the operator still renders the pod template while an upgrade is marked as
-    /// failed, without replacing any pods. Such an operator also records what it rendered (P45).
+    /// failed, without replacing any pods (P45).
     pub(crate) fn renders_held_templates(self) -> bool {
+        self.is_partition_since(OperatorGeneration::RecordsTemplate)
+    }
+
+    /// Returns true if the operator records on each StatefulSet which spec it has applied (P45).
+    pub(crate) fn records_applied_spec(self) -> bool {
         self.is_since(OperatorGeneration::RecordsTemplate)
     }
 
     /// Returns true if the operator refuses to continue an upgrade whose template it did not render
     /// (P45).
     pub(crate) fn guards_template(self) -> bool {
-        self.is_since(OperatorGeneration::GuardsTemplate)
+        self.is_partition_since(OperatorGeneration::GuardsTemplate)
     }
 
     /// Returns true if the operator renders different TLS listeners for these two versions (P46).

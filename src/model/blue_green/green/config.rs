@@ -162,6 +162,7 @@ fn joining(line: &str, cluster: &str, blue: &Revision) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::model::operator::profile::{OperatorGeneration, Protocol};
 
     const BLUE: &str = r#"ui = true
 storage "raft" {
@@ -202,7 +203,7 @@ service_registration "kubernetes" {
     #[test]
     fn green_has_no_election_timeout_under_a_later_operator() {
         let operator = OperatorProfile {
-            generation: crate::model::operator::profile::OperatorGeneration::RecordsTemplate,
+            protocol: Protocol::Partition(OperatorGeneration::RecordsTemplate),
             ..OperatorProfile::default()
         };
         let blue = Revision::named("b1").expect("a revision");

@@ -9,7 +9,10 @@ use crate::{
         rbac::{Account, for_cluster},
         rehearse::process::USER,
     },
-    model::{operator::profile::OperatorGeneration, rights::Purpose},
+    model::{
+        operator::profile::{OperatorGeneration, Protocol},
+        rights::Purpose,
+    },
     sim::kubernetes::Kind,
 };
 
@@ -28,7 +31,7 @@ fn upgrades_with_printed_role(shape: &str, spec: &Value, generation: Option<Oper
     cluster.edit_spec(spec);
     let mut found = cluster.discovered();
     let profile = &mut found.operator_mut().expect("an operator").profile;
-    profile.generation = generation.unwrap_or(profile.generation);
+    profile.protocol = generation.map_or(profile.protocol, Protocol::Partition);
     for role in for_cluster(&found, Purpose::Rolling, &Account::default(), &[]).roles {
         cluster.world.lock().kubernetes.bind_role(USER, role);
     }
