@@ -6,7 +6,6 @@ use crate::model::{
     fleet::FleetStrategy,
     platform::{ApiGroup, Platform},
     rights::ClusterKind,
-    run::run_kind::RunKind,
     version::Version,
 };
 
@@ -139,7 +138,7 @@ impl Conventions {
 pub(super) fn strategy_of(cluster: &Cluster) -> FleetStrategy {
     let run = cluster.run.known().and_then(Option::as_ref);
     if run.map_or(cluster.uses_blue_green(), |run| {
-        run.kind() == RunKind::BlueGreen
+        run.kind().changes_membership()
     }) {
         FleetStrategy::BlueGreen
     } else {

@@ -20,7 +20,11 @@ use crate::{
         kubernetes::workload::{Pod, UpdateStrategy},
         observation::Observation,
         operator::OperatorCluster,
-        run::{record::RunRecord, run_kind::RunKind, way_back::WayBack},
+        run::{
+            record::RunRecord,
+            run_kind::{PartitionRun, RunKind},
+            way_back::WayBack,
+        },
     },
 };
 
@@ -148,7 +152,7 @@ const fn anonymous<'a>(cluster: &'a Cluster, observed: &'a Observation) -> Begin
 /// while the operator renders the template (`docs/facts/operator.md` P45).
 fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
-    let is_exposed = run.kind() == RunKind::Rolling
+    let is_exposed = run.kind() == RunKind::Partition(PartitionRun::Rolling)
         && voters.strategy == UpdateStrategy::OnDelete
         && run.target.is_image(voters.image.as_deref());
     let pods = voters.pods.iter();

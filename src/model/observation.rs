@@ -57,8 +57,17 @@ pub struct Observation {
 
 impl Observation {
     /// The cluster, if the user's own tool writes its pod template and server configuration.
-    pub(crate) fn user_managed(&self) -> Option<&Cluster> {
+    pub(crate) fn with_user_template(&self) -> Option<&Cluster> {
         self.cluster.known().filter(|it| it.has_user_template())
+    }
+
+    pub(crate) fn has_user_template(&self) -> bool {
+        self.with_user_template().is_some()
+    }
+
+    /// The voters' StatefulSet, if the user's own tool writes its pod template.
+    pub(crate) fn user_template(&self) -> Option<&Workload> {
+        self.with_user_template().and(self.voters.known())
     }
 
     /// The record of the unfinished run, if there is one and it could be read.
@@ -129,7 +138,7 @@ impl Observation {
     /// previous template, so no pod appears outdated.
     #[must_use]
     pub fn knows_the_template(&self) -> bool {
-        self.user_managed().is_none() || self.voters.known().is_none_or(Workload::is_observed)
+        !self.has_user_template() || self.voters.known().is_none_or(Workload::is_observed)
     }
 
     /// Returns the pods of the voters' StatefulSet and of the second blue/green StatefulSet,

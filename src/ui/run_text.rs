@@ -1,6 +1,6 @@
 //! The messages about a run that differ between operator and Helm chart clusters.
 
-use crate::model::run::record::RunRecord;
+use crate::model::run::{record::RunRecord, run_kind::RunKind};
 
 pub(crate) struct RunText {
     pub(crate) begun: &'static str,
@@ -29,10 +29,9 @@ const CHART: RunText = RunText {
 
 impl RunText {
     pub(crate) const fn of(run: &RunRecord) -> Self {
-        if run.kind().is_on_chart() {
-            CHART
-        } else {
-            OPERATOR
+        match run.kind() {
+            RunKind::Chart(_) => CHART,
+            RunKind::Partition(_) => OPERATOR,
         }
     }
 }

@@ -2,16 +2,6 @@
 
 use std::io::{self, Write};
 
-use crate::model::{
-    advice::{command::Command, next_step::NextStep},
-    assessment::{Assessment, Problem, ProblemId},
-    blue_green::blue_green_run::Until,
-    cluster_health::ClusterHealth,
-    explanation::Cause,
-    names::PodName,
-    run::{last_result::LastResult, record::RunRecord, run_kind::RunKind, way_back::WayBack},
-};
-
 use super::{
     disagreement,
     document::{ColoursStatus, SilentDriver, TemplateStatus, UpgradeStatus},
@@ -20,6 +10,15 @@ use super::{
     run_text::RunText,
     style::{Look, Tone},
     wording::{moment, way},
+};
+use crate::model::{
+    advice::{command::Command, next_step::NextStep},
+    assessment::{Assessment, Problem, ProblemId},
+    blue_green::blue_green_run::Until,
+    cluster_health::ClusterHealth,
+    explanation::Cause,
+    names::PodName,
+    run::{last_result::LastResult, record::RunRecord, way_back::WayBack},
 };
 
 /// Writes the cluster's state as labelled lines, then a table of the pods, each problem with its
@@ -423,9 +422,9 @@ fn unpausing(status: &UpgradeStatus) -> String {
         .collect();
     match (&status.run, pods.is_empty()) {
         (None, _) => "spec.paused is true".to_owned(),
-        (Some(run), _) if run.kind() == RunKind::BlueGreen => "spec.paused is true; unpausing \
-                                                               does not replace any pod while the \
-                                                               operation lock is held"
+        (Some(run), _) if run.kind().changes_membership() => "spec.paused is true; unpausing does \
+                                                              not replace any pod while the \
+                                                              operation lock is held"
             .to_owned(),
         (Some(_), true) => "spec.paused is true; unpausing does not replace any pod, because the \
                             rollout is on hold"
@@ -449,12 +448,11 @@ fn unpausing(status: &UpgradeStatus) -> String {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::{
         model::{exit_code::ExitCode, names::PodName, version::Version},
         ui::document::{PodRole, PodStatus},
     };
-
-    use super::*;
 
     #[test]
     fn a_chart_cluster_shows_no_operator_pause_state() {

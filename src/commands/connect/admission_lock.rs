@@ -4,7 +4,11 @@ use super::session::KubeSession;
 use crate::{
     k8s::{self, LockTest, OperatorAccount},
     model::{
-        cluster::Cluster, fact::Fact, names::Pool, run::run_kind::RunKind, survey::Permission,
+        cluster::Cluster,
+        fact::Fact,
+        names::Pool,
+        run::run_kind::{PartitionRun, RunKind},
+        survey::Permission,
     },
     ports::{Checkpoints as _, Clock, Freshness, Workloads as _, of_requests, within, within_or},
 };
@@ -43,8 +47,7 @@ impl<C: Clock + Clone + 'static> KubeSession<C> {
     }
 
     pub(crate) async fn find_lock_need(&self, cluster: &Cluster) -> LockNeed {
-        let is_cr_only =
-            matches!(&cluster.run, Fact::Known(Some(run)) if run.kind() == RunKind::CrOnly);
+        let is_cr_only = matches!(&cluster.run, Fact::Known(Some(run)) if run.kind() == RunKind::Partition(PartitionRun::CrOnly));
         if !cluster.platform().has_admission_lock() || is_cr_only {
             return LockNeed::Nothing;
         }

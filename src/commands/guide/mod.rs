@@ -109,7 +109,7 @@ impl<E: Environment> Seen<E> {
 
     /// `None` unless the user manages the template.
     fn template_image(&self) -> Option<&str> {
-        self.observed.user_managed()?;
+        self.observed.with_user_template()?;
         self.observed.voters.known()?.image.as_deref()
     }
 

@@ -147,7 +147,7 @@ async fn read_declared<'a, T: Transport, C: Clock + 'static>(
 ) -> Cow<'a, [Server]> {
     let observed = &reading.first.observed;
     let follows_run = intent.first_run.is_some() || observed.recorded_run().is_some();
-    match observed.user_managed().zip(observed.voters.known()) {
+    match observed.with_user_template().zip(observed.voters.known()) {
         Some((cluster, set)) if follows_run && reading.servers().is_empty() => {
             let kube = session.ports().kube;
             let read = kube.servers(cluster, set, Inspection::Objects);

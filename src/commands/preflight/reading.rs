@@ -155,7 +155,7 @@ impl Reading {
     ) -> Result<(), Error> {
         let kube = &kubernetes.kube;
         let observed = &self.first.observed;
-        if let Some((cluster, set)) = observed.user_managed().zip(observed.voters.known()) {
+        if let Some((cluster, set)) = observed.with_user_template().zip(observed.voters.known()) {
             let read = || kube.read_servers_with(cluster, set, Inspection::Objects, None);
             let servers = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
             self.evidence.configuration = Fact::Known(servers);

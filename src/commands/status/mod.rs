@@ -55,7 +55,7 @@ use crate::{
         observation::Observation,
         operator::status::Condition,
         repair::Goal,
-        run::{intent::StepDownVia, record::RunRecord, run_kind::RunKind},
+        run::{intent::StepDownVia, record::RunRecord},
         server::login_failure::{LoginFailure, NoJwt},
         version_data::VersionData,
     },
@@ -347,7 +347,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     }
     let kind = status.run.as_ref().map(RunRecord::kind);
     if let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known())
-        && kind.is_some_and(|kind| kind != RunKind::BlueGreen)
+        && kind.is_some_and(|kind| kind.replaces_pods())
     {
         status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
     }
@@ -419,7 +419,8 @@ fn report_pending(
     observed: &Observation,
     pending: &Pending,
 ) {
-    let (Some(cluster), Some(template)) = (observed.user_managed(), &mut status.template) else {
+    let (Some(cluster), Some(template)) = (observed.with_user_template(), &mut status.template)
+    else {
         return;
     };
     let cluster = &cluster.reference;
@@ -539,7 +540,7 @@ async fn report_repair<C: Clock + Clone + 'static>(
 /// Reports the halt from the run's record, because a paused operator resets the condition `Degraded`.
 fn report_halt(status: &mut UpgradeStatus, run: &RunRecord, released_at: Option<Timestamp>) {
     let current = released_at.and_then(|it| current_halt(run, it));
-    if current.is_some() || !run.kind().replaces_operator() {
+    if current.is_some() || !run.kind().holds_lock() {
         status.degraded = last_halt(run);
     }
     if let Some(halt) = current.filter(|_| status.problems.is_empty()) {

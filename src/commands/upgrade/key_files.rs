@@ -25,11 +25,7 @@ pub(super) async fn refresh<C: Clock + 'static>(
     );
     let mut has_changed = false;
     let observed = &reading.first.observed;
-    let pods = observed
-        .user_managed()
-        .and(observed.voters.known())
-        .into_iter()
-        .flat_map(|it| &it.pods);
+    let pods = observed.user_template().into_iter().flat_map(|it| &it.pods);
     for pod in pods.map(|it| &it.pod) {
         let mut changes = reading.evidence.pending.changes().filter(|it| it.0 == pod);
         if changes.all(|it| matches!(it.1, PendingChange::Nothing | PendingChange::Labels(_)))

@@ -91,7 +91,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// Removes the pods that an interrupted command has created to read a volume.
     pub(super) async fn remove_helper_pods(&self, reading: &Reading) {
         let observed = &reading.first.observed;
-        if self.request.dry_run || observed.user_managed().is_none() {
+        if self.request.dry_run || !observed.has_user_template() {
             return;
         }
         let kubernetes = &self.session.kubernetes;

@@ -334,7 +334,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
 fn has_pod_started(run: &Run, reading: &Reading, evaluation: &Evaluation) -> bool {
     let before = &reading.first.observed;
     !run.resumed
-        && before.user_managed().is_some()
+        && before.has_user_template()
         && !are_pods_ready(before)
         && are_pods_ready(&evaluation.survey.observed)
         && lacks_only_flags(&evaluation.findings)

@@ -90,7 +90,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
     /// Tests the cluster after some work.
     pub(super) async fn verify_after(&self, done: Done, show: &mut Show) -> Result<Next, Exit> {
         // A run under the operator has pinned all that it applies, and has tested each server.
-        let is_known = matches!(&done, Done::Applied(run) if !run.kind().is_on_chart())
+        let is_known = matches!(&done, Done::Applied(run) if !run.kind().has_user_template())
             && !self.policy.is_unattended();
         if is_known || !self.has_target(show) {
             return Ok(Next::Finish);

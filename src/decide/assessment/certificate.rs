@@ -57,7 +57,7 @@ impl Context<'_> {
         if expiring
             .clone()
             .any(|(pod, it)| has_setting(pod) && it.mounted != Some(it.served))
-            && self.observed.user_managed().is_some()
+            && self.observed.has_user_template()
         {
             steps.push(NextStep::note(
                 "To reload each renewal automatically, set tls_auto_reload = true in the listener",

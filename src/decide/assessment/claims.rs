@@ -65,7 +65,7 @@ pub(super) fn endanger_volume(observed: &Observation, evidence: &Evidence) -> bo
 /// user may have moved it on purpose.
 pub(super) fn add_unused(assessment: &mut Assessment, context: Context<'_>) {
     let unused = &context.evidence.inventory.unused;
-    if unused.is_empty() || context.observed.user_managed().is_none() {
+    if unused.is_empty() || !context.observed.has_user_template() {
         return;
     }
     let message = format!(

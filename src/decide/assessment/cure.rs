@@ -173,7 +173,8 @@ impl Context<'_> {
 pub(super) fn add_steps(assessment: &mut Assessment, context: Context<'_>) {
     let Context { observed, evidence } = context;
     let has_any = |ids: &[ProblemId]| ids.iter().any(|it| assessment.problem(*it).is_some());
-    let (Some(cluster), Some(set)) = (observed.user_managed(), observed.voters.known()) else {
+    let (Some(cluster), Some(set)) = (observed.with_user_template(), observed.voters.known())
+    else {
         return;
     };
     let migrates_seal = assessment.problems.iter().any(|it| {

@@ -89,7 +89,7 @@ fn obstacle(node: &String, assessment: &Assessment, context: Context<'_>) -> Opt
         return Some(format!("the problem {} must end first", problem.id.name()));
     }
     // The operator leaves its pods on an older revision after a blue/green upgrade.
-    if observed.user_managed().is_some()
+    if observed.has_user_template()
         && let Some((server, change)) = leaving
             .iter()
             .find_map(|it| Some((it, pending_change::describe(&it.pod, observed, evidence)?)))

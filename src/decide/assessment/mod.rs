@@ -233,7 +233,7 @@ fn unchecked(context: Context<'_>) -> impl Iterator<Item = String> {
         (
             "configuration",
             observed
-                .user_managed()
+                .with_user_template()
                 .and(evidence.configuration.unknown()),
         ),
     ]

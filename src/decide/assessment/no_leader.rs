@@ -139,12 +139,9 @@ impl Context<'_> {
                 .is_some_and(|it| !it.initialized),
             None => !self.evidence.inventory.may_have_volume(&name),
         };
-        self.observed
-            .user_managed()
-            .and(self.observed.voters.known())
-            .is_some_and(|set| {
-                set.generation == 1 && !set.pods.is_empty() && set.pod_names().all(is_empty)
-            })
+        self.observed.user_template().is_some_and(|set| {
+            set.generation == 1 && !set.pods.is_empty() && set.pod_names().all(is_empty)
+        })
     }
 
     /// Completes the problem of enough running voters that have not elected a leader. The `recovery`

@@ -36,7 +36,7 @@ pub(super) fn of_image(observed: &Observation) -> Option<NextStep> {
 /// The step without which a repair would refuse to give a member the template's image.
 pub(super) fn revert_image(context: Context<'_>) -> Option<NextStep> {
     let observed = context.observed;
-    observed.user_managed()?;
+    observed.with_user_template()?;
     let set = observed
         .voters
         .known()

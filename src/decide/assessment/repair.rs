@@ -183,7 +183,7 @@ fn replacement(
         ProblemId::NotReplicating => {
             format!("Only if {pod} was removed from Raft, replace its data with the leader's")
         }
-        ProblemId::Removed if observed.user_managed().is_some() => format!(
+        ProblemId::Removed if observed.has_user_template() => format!(
             "Only if {pod} is to stay, set its data aside, and replace it with the leader's"
         ),
         Blocked | Empty => format!("To join {pod} to the cluster"),

@@ -104,7 +104,7 @@ impl<'a> Context<'a> {
     /// The step that gives these pods a corrected template. They come before the healthy pods, which
     /// hold the quorum, and a run would need them to stay Ready.
     fn roll_out(self, pods: &[PodName], health: &ClusterHealth) -> Option<NextStep> {
-        let cluster = self.observed.user_managed()?;
+        let cluster = self.observed.with_user_template()?;
         let set = self.observed.voters.known()?;
         let is_idle = cluster.run == Fact::Known(None);
         if !set.has_new_template_for(pods) {

@@ -18,7 +18,7 @@ use crate::{
 
 /// Reports a hold, or a rollout without one. An unfinished run or repair has its own next steps.
 pub(super) fn problem(observed: &Observation, hold: &ChartHold, has_raft: bool) -> Option<Problem> {
-    let cluster = observed.user_managed()?;
+    let cluster = observed.with_user_template()?;
     let reference = &cluster.reference;
     let set = observed.voters.known()?;
     let is_idle = cluster.run == Fact::Known(None);

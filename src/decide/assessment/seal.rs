@@ -59,7 +59,7 @@ pub(super) fn with_working_servers<'a>(
 }
 
 pub(super) fn pending_change(context: Context<'_>) -> Option<Problem> {
-    let cluster = &context.observed.user_managed()?.reference;
+    let cluster = &context.observed.with_user_template()?.reference;
     let has_data = |pod| {
         context
             .observed
@@ -156,7 +156,7 @@ impl Context<'_> {
 
     /// Whether a restarted server would have auto-unseal.
     fn gets_auto_unseal(self) -> bool {
-        self.observed.user_managed().is_some()
+        self.observed.has_user_template()
             && self
                 .evidence
                 .servers()
@@ -232,7 +232,7 @@ impl Context<'_> {
 
     /// The next step if the values have the leader's Shamir seal again, but a standby would still migrate.
     fn reverted_migration(self, leader: &PodName) -> Option<(String, NextStep)> {
-        self.observed.user_managed()?;
+        self.observed.with_user_template()?;
         let server = self
             .evidence
             .servers()

@@ -564,7 +564,7 @@ impl<'a> Context<'a> {
                 RAISE_THRESHOLD
             };
             // Only preflight knows the wanted size, and so whether the remaining voters keep a quorum.
-            let scaling = self.observed.user_managed().map(|_| {
+            let scaling = self.observed.with_user_template().map(|_| {
                 NextStep::note(
                     "If you are scaling down, repair nothing, and do not apply the values yet. \
                      Repeat baoctl preflight -f with them, and follow its steps",

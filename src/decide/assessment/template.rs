@@ -18,7 +18,7 @@ use crate::{
 
 /// The problem of a template whose pods would not start.
 pub(super) fn problem(observed: &Observation, servers: &[Server]) -> Option<Problem> {
-    let cluster = observed.user_managed()?;
+    let cluster = observed.with_user_template()?;
     let image = observed.voters.known()?.image.as_deref()?;
     let version = image_version::by_server(image, observed)
         .cloned()
@@ -55,7 +55,7 @@ pub(super) fn problem(observed: &Observation, servers: &[Server]) -> Option<Prob
 /// A template with an older version than the servers run. A rollback and a restore intend that.
 pub(super) fn downgrade(observed: &Observation, evidence: &Evidence) -> Option<Problem> {
     observed
-        .user_managed()
+        .with_user_template()
         .filter(|it| it.run == Fact::Known(None))?;
     let running = data_version::downgraded_from(observed, evidence)?;
     let set = observed.voters.known()?;
@@ -86,7 +86,7 @@ pub(super) fn downgrade(observed: &Observation, evidence: &Evidence) -> Option<P
 /// A template with which any restart can make an irreversible upgrade that no run has prepared.
 pub(super) fn irreversible(observed: &Observation) -> Option<Problem> {
     let cluster = observed
-        .user_managed()
+        .with_user_template()
         .filter(|it| it.run == Fact::Known(None))?;
     let set = observed
         .voters

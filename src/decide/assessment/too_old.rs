@@ -152,7 +152,7 @@ impl<'a> Context<'a> {
 
     /// Below the partition, a deleted pod would return with the previous template.
     fn bypass_partition(self, name: &PodName) -> Option<NextStep> {
-        let cluster = self.observed.user_managed()?;
+        let cluster = self.observed.with_user_template()?;
         let partition = self.observed.set_of(name)?.partition()?;
         (self.observed.pod(name)?.ordinal < partition)
             .then(|| switch_to_on_delete(&cluster.reference))

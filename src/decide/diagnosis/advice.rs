@@ -274,7 +274,8 @@ impl Halted<'_> {
             HaltReason::ImagePullFailed
             | HaltReason::CrashLoop
             | HaltReason::UnexpectedRevision => {
-                let changes_settings = run.kind().is_on_chart() && run.from == run.target.version;
+                let changes_settings =
+                    run.kind().has_user_template() && run.from == run.target.version;
                 let mut steps = vec![self.to_resume(
                     if halt.reason == HaltReason::CrashLoop && changes_settings {
                         "If the new values are the cause, correct or revert them. Then run"
@@ -382,7 +383,7 @@ impl Halted<'_> {
                         &run.from,
                         run.snapshot.as_ref(),
                         cluster,
-                        restore_path::Downgrade::of(run.kind().replaces_operator(), observed),
+                        restore_path::Downgrade::of(!run.kind().has_user_template(), observed),
                     ));
                 }
                 steps

@@ -75,7 +75,7 @@ pub(crate) fn is_down(pod: &Pod, observed: &Observation) -> bool {
 /// The StatefulSet of a chart cluster without a run or a repair. Those replace pods by their own rules.
 fn idle_set(observed: &Observation) -> Option<&Workload> {
     observed
-        .user_managed()
+        .with_user_template()
         .filter(|it| it.run == Fact::Known(None))?;
     observed.voters.known().filter(|it| it.is_observed())
 }
@@ -97,7 +97,7 @@ pub(crate) fn lacking_secret<'a>(observed: &'a Observation, servers: &[Server]) 
         .iter()
         .any(|it| it.next.seal_secret() != SealSecret::Declared);
     let set = if has_secret {
-        (observed.user_managed().and(observed.recorded_run())).and(observed.voters.known())
+        (observed.with_user_template().and(observed.recorded_run())).and(observed.voters.known())
     } else {
         None
     };

@@ -138,7 +138,7 @@ pub(crate) fn is_in_doubt(observed: &Observation, evidence: &Evidence) -> bool {
 /// The data's version, if the template of a chart cluster has an older one. Recreating a pod would then
 /// downgrade it.
 pub(crate) fn downgraded_from(observed: &Observation, evidence: &Evidence) -> Option<Version> {
-    observed.user_managed()?;
+    observed.with_user_template()?;
     let template = image_version::of_template(observed)?;
     // Without a leader, the newest of the servers that have served may be elected next.
     let served = || {

@@ -48,7 +48,7 @@ fn change(difference: &Difference, observed: &Observation) -> PendingChange {
 
 /// The cluster and its StatefulSet, or the pending change if their pods cannot be compared.
 pub(crate) fn comparable(observed: &Observation) -> Result<(&Cluster, &Workload), Pending> {
-    match (observed.user_managed(), observed.voters.known()) {
+    match (observed.with_user_template(), observed.voters.known()) {
         (Some(cluster), Some(set)) if set.is_observed() => Ok((cluster, set)),
         (None, _) if observed.cluster.known().is_some() => Err(Pending::UnderOperator),
         _ => Err(Pending::NotRead),
@@ -208,7 +208,8 @@ pub(crate) fn changed_key(pending: &Pending, observed: &Observation) -> Option<(
         observed.node(&it.pod.name).filter(|it| it.is_unsealed())?;
         Some((&it.pod.name, it.changed_key.as_ref()?))
     })?;
-    let trial = Command::baoctl("preflight", &observed.user_managed()?.reference).arg("--trial");
+    let trial =
+        Command::baoctl("preflight", &observed.with_user_template()?.reference).arg("--trial");
     Some((
         format!(
             "the seal's key file {file} has changed since {pod} started. Restart no server before \
@@ -240,7 +241,7 @@ pub(crate) fn next_restart(
     run: &RunRecord,
     lacks_only_flags: bool,
 ) -> Option<NextStep> {
-    let set = observed.user_managed().and(observed.voters.known())?;
+    let set = observed.user_template()?;
     let is_applied = match pending {
         Pending::Compared(_) => pending.restarts() > 0,
         _ => set.outdated().next().is_some(),

@@ -103,7 +103,9 @@ pub(crate) const fn has_exited(pod: &Pod) -> bool {
 pub(crate) fn is_any_starting(observed: &Observation) -> bool {
     const NEW: SignedDuration = SignedDuration::from_mins(2);
     let awaits_vote = |pod: &Pod| {
-        let list = observed.user_managed().and(observed.membership.known());
+        let list = observed
+            .with_user_template()
+            .and(observed.membership.known());
         list.and_then(|it| it.peer(&pod.pod.name))
             .is_some_and(|it| !it.voter)
     };
@@ -206,7 +208,7 @@ pub(crate) fn fails_readiness(pod: &Pod, observed: &Observation) -> bool {
 /// The only pod that is not Ready, if a run may replace it first because the new template can correct
 /// its sidecar or its probe. A run does not move a leader while a pod is not Ready.
 pub(crate) fn curable_voter(observed: &Observation) -> Option<&Pod> {
-    let set = observed.user_managed().and(observed.voters.known())?;
+    let set = observed.user_template()?;
     let pod = set
         .outdated()
         .find(|it| failing_sidecar(it, observed).is_some() || fails_readiness(it, observed))?;

@@ -19,7 +19,7 @@ use crate::model::{
 
 /// `baoctl migrate`, if the cluster is a single server of the chart, and no run is unfinished.
 pub(crate) fn migrate(observed: &Observation) -> Option<Command> {
-    let cluster = observed.user_managed()?;
+    let cluster = observed.with_user_template()?;
     let applies = observed.voters.known()?.replicas == 1 && cluster.run.known()?.is_none();
     applies.then(|| Goal::Migrate.command(&cluster.reference, ""))
 }
@@ -61,7 +61,7 @@ pub(crate) fn unless_harmful(
 pub(crate) fn plain_restart(server: &Server, observed: &Observation) -> Option<Vec<NextStep>> {
     migrate(observed)?;
     Store::of(&server.next).filter(|it| it.kind != StoreKind::Raft)?;
-    let cluster = &observed.user_managed()?.reference;
+    let cluster = &observed.with_user_template()?.reference;
     let set = observed.voters.known()?;
     let mut steps = Vec::from_iter(
         set.withholds_template()

@@ -222,7 +222,7 @@ pub fn is_driven_by(run: &RunRecord, cluster: &Cluster) -> bool {
 /// Whether the record and the lock belong to the run, even if the operator is unpaused.
 #[must_use]
 pub fn is_held_by(run: &RunRecord, cluster: &Cluster) -> bool {
-    (!run.kind().replaces_operator() || is_locked_by(run, cluster))
+    (!run.kind().holds_lock() || is_locked_by(run, cluster))
         && matches!(&cluster.run, Fact::Known(Some(stored)) if stored == run)
 }
 

@@ -15,7 +15,12 @@ use crate::{
         kubernetes::workload::{Pod, Workload},
         names::Pool,
         operator::status::upgrade_status,
-        run::{action::Action, blocker::Blocker, record::RunRecord, run_kind::RunKind},
+        run::{
+            action::Action,
+            blocker::Blocker,
+            record::RunRecord,
+            run_kind::{PartitionRun, RunKind},
+        },
         version::Version,
     },
 };
@@ -48,7 +53,7 @@ pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
     let cluster = world.observed.cluster.known();
     let upgrade = cluster.and_then(|it| upgrade_status(it));
     let published = world.history.published.iter().flat_map(|(_, done)| done);
-    world.run.kind() == RunKind::Rolling
+    world.run.kind() == RunKind::Partition(PartitionRun::Rolling)
         && upgrade.is_some_and(|it| {
             is(&it.target_version, &world.run.target.version)
                 && !it

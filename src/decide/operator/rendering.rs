@@ -29,7 +29,7 @@ use crate::{
             intent::DriverChange,
             plan::PlanStep,
             record::RunRecord,
-            run_kind::RunKind,
+            run_kind::{PartitionRun, RunKind},
         },
     },
 };
@@ -96,7 +96,9 @@ pub(crate) fn is_waived(run: &RunRecord) -> bool {
 }
 
 fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason> {
-    let (RunKind::Rolling, Platform::Operator(profile)) = (run.kind(), cluster.platform()) else {
+    let (RunKind::Partition(PartitionRun::Rolling), Platform::Operator(profile)) =
+        (run.kind(), cluster.platform())
+    else {
         return None;
     };
     // Ignore earlier targets of this run that the operator refuses to upgrade to, because it never

@@ -71,8 +71,7 @@ pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator
 pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
     let cluster = world.observed.cluster.known();
     let coloured = cluster.is_some_and(|cluster| cluster.uses_blue_green());
-    !world.run.kind().replaces_operator()
-        || (world.run.is_restart() && kind == Pool::Voters && coloured)
+    !world.run.kind().holds_lock() || (world.run.is_restart() && kind == Pool::Voters && coloured)
 }
 
 fn was_new(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {

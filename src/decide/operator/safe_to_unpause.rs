@@ -31,7 +31,7 @@ use crate::{
 /// again when the upgrade continues.
 #[must_use]
 pub fn before_leaving(world: &World<'_>) -> Option<Action> {
-    if !world.run.kind().replaces_operator() {
+    if !world.run.kind().holds_lock() {
         return None;
     }
     let cluster = world.observed.cluster.known()?;

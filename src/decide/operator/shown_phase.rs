@@ -21,7 +21,7 @@ use crate::{
 fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
     let cluster = world.observed.cluster.known()?;
     let upgrade = upgrade_status(cluster);
-    (world.run.kind().replaces_operator()
+    (world.run.kind().holds_lock()
         && world.driver_change != DriverChange::ToOperator
         && !world.history.completed
         && is_driven_by(world.run, cluster)

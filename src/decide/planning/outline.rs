@@ -28,7 +28,7 @@ use crate::{
             intent::{DriverChange, Order},
             plan::{Plan, PlanStep},
             record::RunRecord,
-            run_kind::RunKind,
+            run_kind::{ChartRun, PartitionRun, RunKind},
         },
         survey::Survey,
     },
@@ -79,11 +79,13 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
         point_of_no_return: None,
     };
     match run.kind() {
-        RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
+        RunKind::Chart(_) => {
             draft.prepare_chart(&reference);
         }
-        RunKind::CrOnly => draft.snapshot(),
-        RunKind::Rolling | RunKind::Restart | RunKind::BlueGreen => {
+        RunKind::Partition(PartitionRun::CrOnly) => draft.snapshot(),
+        RunKind::Partition(PartitionRun::Rolling)
+        | RunKind::Partition(PartitionRun::Restart)
+        | RunKind::Partition(PartitionRun::BlueGreen) => {
             draft.prepare(find_unheld(run, observed));
         }
     }
@@ -106,14 +108,14 @@ fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     if run.cr_only {
         draft.prepare(Vec::new());
     }
-    if run.kind().replaces_operator() {
+    if run.kind().holds_lock() {
         draft.finish();
     } else {
         draft.write_strategy("restore the update strategy", &reference);
         draft.write("remove the run record", on_lease(&reference));
         let owner = observed.cluster.known().and_then(Cluster::template_owner);
         if let Some(owner) = owner
-            && run.kind() == RunKind::ChartSetImage
+            && run.kind() == RunKind::Chart(ChartRun::SetImage)
         {
             draft.add_step(owner.values_to_change(&run.target.image));
         }
@@ -293,7 +295,7 @@ impl Draft<'_> {
     /// or the template. Afterwards, the current leader keeps leading until it is the last old voter.
     fn leads_first(&self) -> bool {
         let run = self.run;
-        if run.kind().is_on_chart() {
+        if run.kind().has_user_template() {
             return self.descends()
                 && self
                     .leader
@@ -322,7 +324,7 @@ impl Draft<'_> {
     fn stays(&self, pod: &Pod, workload: &Workload) -> bool {
         let run = self.run;
         let is_set_back = run.abandoned.is_some()
-            && !run.kind().is_on_chart()
+            && !run.kind().has_user_template()
             && !run.target.is_image(workload.image.as_deref());
         gates::on_target(pod, workload, run, self.observed)
             || is_set_back && runs_the_target(run, pod)

@@ -22,7 +22,7 @@ use crate::{
             action::{Action, Hold, ReleaseBy},
             intent::DriverChange,
             record::{RunRecord, TemplateImage},
-            run_kind::RunKind,
+            run_kind::{PartitionRun, RunKind},
         },
         version::Version,
     },
@@ -42,7 +42,7 @@ pub(crate) fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     let eviction = voters.and_then(|voters| release(run, observed, Pool::Voters, voters));
     let mut writes = Vec::new();
     match run.kind() {
-        RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart => {
+        RunKind::Chart(_) => {
             writes.push(begin);
             writes.extend(
                 chart_partition::is_written(run, observed).then_some(chart_partition::HOLD),
@@ -52,18 +52,20 @@ pub(crate) fn writes(run: &RunRecord, observed: &Observation) -> Vec<Action> {
             }
             writes.extend(eviction);
         }
-        RunKind::Restart => {
+        RunKind::Partition(PartitionRun::Restart) => {
             writes.push(begin);
             writes.extend(eviction);
             writes.extend([lock, Action::Complete]);
         }
-        kind @ (RunKind::Rolling | RunKind::CrOnly | RunKind::BlueGreen) => {
+        kind @ (RunKind::Partition(PartitionRun::Rolling)
+        | RunKind::Partition(PartitionRun::CrOnly)
+        | RunKind::Partition(PartitionRun::BlueGreen)) => {
             let publish = Action::Publish {
                 current_partition: run.target.replicas,
                 completed_pods: Vec::new(),
             };
             writes.extend([lock, begin, declaration(run, observed), publish]);
-            if kind != RunKind::CrOnly {
+            if kind != RunKind::Partition(PartitionRun::CrOnly) {
                 for pool in [Pool::ReadReplicas, Pool::Voters] {
                     writes.extend(of_pool(run, observed, pool));
                 }

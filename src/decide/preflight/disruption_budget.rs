@@ -73,7 +73,7 @@ fn remedy(preflight: &Preflight<'_>, budget: &DisruptionBudget) -> NextStep {
             Command::kubectl(namespace, "describe pdb").arg(name),
         );
     }
-    let value = if preflight.run.kind().is_on_chart() {
+    let value = if preflight.run.kind().has_user_template() {
         " (the Helm chart's value is server.ha.disruptionBudget.maxUnavailable)"
     } else {
         ""

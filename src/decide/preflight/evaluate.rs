@@ -68,10 +68,10 @@ fn evaluate_row(preflight: &Preflight<'_>, id: CheckId, function: Function) -> O
     let run = preflight.run;
     let observed = &preflight.survey.observed;
     match id.rules().scope {
-        Scope::Operator if run.kind().is_on_chart() => {
+        Scope::Operator if run.kind().has_user_template() => {
             return Some(skip_without_operator(id));
         }
-        Scope::Chart if !run.kind().is_on_chart() => return None,
+        Scope::Chart if !run.kind().has_user_template() => return None,
         Scope::BlueGreen if run.blue_green.is_none() => return None,
         Scope::All | Scope::Operator | Scope::Chart | Scope::BlueGreen => {}
     }

@@ -68,7 +68,7 @@ pub(crate) fn into_doubt(warning: Finding, waivers: &[Waiver]) -> Finding {
 
 /// Fails if a server lacks a change that has arrived since the command chose its work.
 pub(crate) fn changed_again(observed: &Observation, pending: &Pending) -> Option<Finding> {
-    let cluster = &observed.user_managed()?.reference;
+    let cluster = &observed.with_user_template()?.reference;
     let is_current = observed
         .voters
         .known()

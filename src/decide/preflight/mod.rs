@@ -54,6 +54,7 @@ pub(crate) mod waivers;
 mod without_raft;
 mod workload;
 
+use self::{evaluate::evaluate, problems::Problems};
 pub(crate) use self::{
     intent::{ExistingFile, Intent, TrialUse},
     occasion::{Restart, Subject},
@@ -62,8 +63,6 @@ pub(crate) use self::{
     version::affects_key_backups,
     without_raft::{restart_offer, withdrawn_offer},
 };
-
-use self::{evaluate::evaluate, problems::Problems};
 use super::{
     assessment::{Context, assess},
     facts::{self, pending::changed_key},
@@ -250,7 +249,7 @@ fn with_image(preflight: &Preflight<'_>, image: &str) -> Command {
     let cluster = &preflight.intent.cluster;
     let opening = match run.kind() {
         kind if kind.changes_membership() => Opening::BlueGreen,
-        kind if kind.is_on_chart() => Opening::SetImage,
+        kind if kind.has_user_template() => Opening::SetImage,
         _ => Opening::Rolling,
     };
     let command = UpgradeLine {

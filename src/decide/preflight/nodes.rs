@@ -303,7 +303,7 @@ pub(super) fn versions_uniform(preflight: &Preflight<'_>) -> Finding {
             || preflight.resuming
             || preflight.intent.take_over
             // Without an operator there is no status. A sealed server can be newer than its data.
-            || preflight.survey.observed.user_managed().is_some() =>
+            || preflight.survey.observed.has_user_template() =>
         {
             Finding::pass(ID, list)
         }

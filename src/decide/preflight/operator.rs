@@ -16,7 +16,7 @@ use crate::{
         },
         cluster::Cluster,
         operator::{OperatorCluster, profile::OperatorProfile, spec::ImageFailurePolicy},
-        run::{intent::DriverChange, run_kind::RunKind},
+        run::intent::DriverChange,
     },
 };
 
@@ -130,7 +130,7 @@ fn without_unverified_write(
     let run = preflight.run;
     let mut templates = preflight.survey.observed.workloads();
     let is_back = run.abandoned.is_some()
-        && (run.kind() == RunKind::BlueGreen || run.from_image.as_ref() == Some(&run.target.image));
+        && (run.kind().changes_membership() || run.from_image.as_ref() == Some(&run.target.image));
     let why = if !cluster.verifies_images() {
         "the cluster does not verify images"
     } else if is_rendered_by_operator(preflight, cluster) {
@@ -195,7 +195,7 @@ pub(super) fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         // With `failurePolicy: Warn`, a missing digest is only a warning if it is harmless for the
         // operator to pin one later. That holds if the user has accepted the resulting rollout, or
         // in a blue/green run, where green's `OnDelete` strategy prevents a rollout.
-        let is_harmless = preflight.run.kind() == RunKind::BlueGreen || is_waived(preflight);
+        let is_harmless = preflight.run.kind().changes_membership() || is_waived(preflight);
         let verdict = if policy == ImageFailurePolicy::Warn && is_harmless {
             Verdict::Warn
         } else {

@@ -109,6 +109,6 @@ pub(super) fn declare(preflight: &Preflight<'_>, plugin: &Plugin) -> Vec<NextSte
     plugin_advice::declare(
         plugin,
         &next_settings(preflight),
-        preflight.run.kind().is_on_chart(),
+        preflight.run.kind().has_user_template(),
     )
 }

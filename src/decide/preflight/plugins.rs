@@ -327,7 +327,7 @@ fn install(preflight: &Preflight<'_>, plugins: &BTreeSet<&Plugin>) -> Vec<NextSt
         .iter()
         .find_map(|it| it.running.as_ref());
     let keeps_template = running.is_some_and(|it| !plugin_advice::adds_volume(&it.plugin_settings));
-    steps.push(if preflight.run.kind().is_on_chart() {
+    steps.push(if preflight.run.kind().has_user_template() {
         let command = Command::baoctl("upgrade rolling", &preflight.intent.cluster)
             .args(keeps_template.then_some("--restart"));
         NextStep::run(

@@ -1,5 +1,7 @@
 //! The checks of manifests that are not applied yet, and the answer to what the upgrade would do with them.
 
+use std::collections::BTreeSet;
+
 use super::{Preflight, Restart, Subject, config::servers, scaling::Scaling, without_raft};
 use crate::{
     decide::facts::{downtime, leadership, versions::is_one_way},
@@ -23,7 +25,6 @@ use crate::{
         survey::Survey,
     },
 };
-use std::collections::BTreeSet;
 
 const ID: CheckId = CheckId::WorkloadStatefulset;
 /// How many settings the answer names.
@@ -178,7 +179,7 @@ pub(crate) fn withhold_recreation(findings: &mut [Finding]) {
 fn route_without_endpoint(kind: &str, survey: &Survey) -> Option<Finding> {
     let observed = &survey.observed;
     let leader = leadership::sole_claimant(observed)?;
-    let service = format!("{}-active", observed.user_managed()?.reference.name);
+    let service = format!("{}-active", observed.with_user_template()?.reference.name);
     let exists = survey
         .evidence
         .services

@@ -23,7 +23,7 @@ use crate::{
         config::{checked_input::ConfigVersion, server_config::Server},
         names::ClusterRef,
         observation::Observation,
-        run::{intent::StepDownVia, record::RunRecord, run_kind::RunKind},
+        run::{intent::StepDownVia, record::RunRecord},
         survey::Survey,
     },
 };
@@ -84,7 +84,7 @@ pub(crate) fn apply_survey(run: &mut Run, intent: &Intent, survey: &Survey) -> S
         return reason;
     }
     let record = &mut *run.record;
-    if record.kind() != RunKind::BlueGreen {
+    if record.kind().replaces_pods() {
         (record.order, reason) = order_choice::choose(intent.order, record, survey);
     }
     if let Some(all) = survey.evidence.services.known() {
@@ -101,7 +101,7 @@ pub(crate) fn mark_checked(
     survey: &Survey,
 ) {
     let record = &mut *run.record;
-    if record.kind().is_on_chart() {
+    if record.kind().has_user_template() {
         // The first read counts, so that a commit between two reads is checked again.
         run.checked.config = ConfigVersion::of(compared.unwrap_or(survey.servers()));
         record.target.config_written_at = run.checked.config.written_at();

@@ -83,7 +83,7 @@ fn obstacle(findings: &[Finding], run: &RunRecord, survey: &Survey) -> Option<St
 
 fn steps(survey: &Survey, is_proposal: bool) -> Option<Vec<NextStep>> {
     let observed = &survey.observed;
-    let cluster = observed.user_managed()?;
+    let cluster = observed.with_user_template()?;
     let server = survey.evidence.configuration.known()?.first()?;
     let leader = leadership::followed(observed)?;
     let name = &cluster.reference;

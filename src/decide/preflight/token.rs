@@ -43,8 +43,8 @@ pub(super) fn login(preflight: &Preflight<'_>) -> Finding {
             } else {
                 Finding::fail
             };
-            let is_unattended = preflight.intent.is_unattended
-                && preflight.survey.observed.user_managed().is_some();
+            let is_unattended =
+                preflight.intent.is_unattended && preflight.survey.observed.has_user_template();
             let finding = finding(ID, format!("{FAILED}: {failure}"));
             match login_advice::for_own_account(failure, &preflight.run.user) {
                 Some(steps) if is_unattended => return finding.steps(steps),
@@ -57,7 +57,7 @@ pub(super) fn login(preflight: &Preflight<'_>) -> Finding {
     }
     // On a Helm chart cluster, also explain how to create a token. Only the operator provides a
     // login, so the user may not have one yet.
-    if preflight.run.kind().is_on_chart() {
+    if !preflight.run.kind().has_operator_login() {
         finding.steps(creation(preflight))
     } else {
         finding
@@ -98,7 +98,7 @@ pub(super) fn capabilities(preflight: &Preflight<'_>) -> Finding {
                 ID,
                 format!("the token's policy is missing these rules: {rules}"),
             );
-            return if preflight.run.kind().is_on_chart() || !login.is_repeated {
+            return if !preflight.run.kind().has_operator_login() || !login.is_repeated {
                 finding
                     .remedy("Add these rules to the token's policy")
                     .steps([super::print_policy()])
@@ -120,7 +120,7 @@ pub(super) fn capabilities(preflight: &Preflight<'_>) -> Finding {
         // denied step-down leaves the same leader in place.
         let paths = unverified.join(" and ");
         // The operator writes this role's policy, which has what a run needs.
-        if login.is_repeated && !preflight.run.kind().is_on_chart() {
+        if login.is_repeated && preflight.run.kind().has_operator_login() {
             return Finding::skipped(
                 ID,
                 format!("the login's token may not list its capabilities for {paths}"),
@@ -276,14 +276,15 @@ fn creation(preflight: &Preflight<'_>) -> Vec<NextStep> {
             Command::new("bao", "token create -policy=baoctl -ttl=4h -field=token"),
         ),
     ];
-    let login =
-        (run.kind().is_on_chart() && !preflight.intent.is_asked && !preflight.intent.has_person)
-            .then(|| {
-                NextStep::note(
-                    "A stored token expires. In a pipeline, log in instead: give baoctl's policy \
-                     to a role of the Kubernetes auth method, and pass --auth-role ROLE \
-                     --service-account NAME",
-                )
-            });
+    let login = (!run.kind().has_operator_login()
+        && !preflight.intent.is_asked
+        && !preflight.intent.has_person)
+        .then(|| {
+            NextStep::note(
+                "A stored token expires. In a pipeline, log in instead: give baoctl's policy to a \
+                 role of the Kubernetes auth method, and pass --auth-role ROLE --service-account \
+                 NAME",
+            )
+        });
     login.into_iter().chain(guided).chain(own).collect()
 }

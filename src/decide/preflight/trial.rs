@@ -168,7 +168,7 @@ fn changes_setting(preflight: &Preflight<'_>) -> bool {
         .iter()
         .flat_map(|it| &it.changes);
     preflight.intent.trial_mode() == TrialMode::IfNeeded
-        && preflight.run.kind().is_on_chart()
+        && preflight.run.kind().has_user_template()
         && !was_checked
         && changes.any(|it| it.aspect.is_tried())
 }

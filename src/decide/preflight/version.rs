@@ -165,7 +165,7 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
         );
         return Finding::fail(ID, message).remedy("Return to the template that last served");
     }
-    if run.kind().is_on_chart()
+    if run.kind().has_user_template()
         && from.line() == to.line()
         && !preflight.intent.versions.is_irreversible(to, from)
     {
@@ -458,7 +458,7 @@ fn after_point_of_no_return(preflight: &Preflight<'_>) -> Vec<NextStep> {
 /// restoring a snapshot.
 fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
     let snapshot = restore_path::restorable(preflight.run).snapshot;
-    let has_operator = preflight.run.kind().replaces_operator();
+    let has_operator = !preflight.run.kind().has_user_template();
     restore_path::next_steps(
         older,
         snapshot.as_ref(),

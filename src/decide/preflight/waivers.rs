@@ -36,7 +36,7 @@ impl Succession<'_> {
             && old.is_image(Some(&new.image))
             && old.revision == new.revision
             && old.replicas == new.replicas
-            && (!self.run.kind().is_on_chart() || self.has_same_configuration())
+            && (!self.run.kind().has_user_template() || self.has_same_configuration())
     }
 
     /// A configuration that could not be read may have changed.
@@ -58,7 +58,7 @@ impl Succession<'_> {
     /// A rollback only undoes the change. Under the operator, one that comes too late returns to the same image.
     fn undoes_change(&self) -> bool {
         self.run.abandoned.is_some()
-            || !self.run.kind().is_on_chart()
+            || !self.run.kind().has_user_template()
                 && self.earlier.abandoned.as_ref() == Some(&self.run.target.version)
     }
 
@@ -130,7 +130,7 @@ pub(super) fn end_outdated(
             .accepted_doubts
             .retain(|id| it.keeps(&Waiver::IgnoreCheck(*id)));
     }
-    if !run.kind().is_on_chart() {
+    if !run.kind().has_user_template() {
         run.pending_spec = Some(declared.pending_spec.clone());
     }
 }

@@ -83,7 +83,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         ))
         .needs(MissingFlag::IgnoreCheck(ID));
     }
-    if !workload.ordered_ready && preflight.run.kind().replaces_operator() {
+    if !workload.ordered_ready && !preflight.run.kind().has_user_template() {
         return Finding::fail(
             ID,
             format!(
@@ -107,7 +107,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     }
     match workload.strategy {
         // The partition releases one pod at a time, whatever `maxUnavailable` allows.
-        UpdateStrategy::RollingUpdate { .. } if preflight.run.kind().is_on_chart() => {
+        UpdateStrategy::RollingUpdate { .. } if preflight.run.kind().has_user_template() => {
             Finding::pass(ID, format!("{}, RollingUpdate", workload.name))
         }
         UpdateStrategy::RollingUpdate {
@@ -120,7 +120,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         .remedy("Set maxUnavailable to 1. Otherwise, one step would replace several pods at once"),
         // The operator creates every blue/green StatefulSet with `OnDelete`, which is also the
         // Helm chart's default.
-        UpdateStrategy::OnDelete if has_colours || !preflight.run.kind().replaces_operator() => {
+        UpdateStrategy::OnDelete if has_colours || !preflight.run.kind().uses_partition() => {
             Finding::pass(ID, format!("{}, OnDelete", workload.name))
         }
         UpdateStrategy::RollingUpdate { partition: 0, .. } => {

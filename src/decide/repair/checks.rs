@@ -307,7 +307,7 @@ pub(super) fn template_fits_config(
     set: &Workload,
     view: &View,
 ) -> Result<(), Refusal> {
-    let cluster = view.observed.user_managed();
+    let cluster = view.observed.with_user_template();
     // A migration always changes the configuration, and checks the partition itself.
     let servers = if matches!(goal, Goal::Migrate | Goal::Use { .. } | Goal::Cancel) {
         None
@@ -348,7 +348,7 @@ pub(super) fn keeps_image(
         [next, reference.image.as_ref()].map(|it| it.map_or("no image", String::as_str));
     let name = &reference.pod.name;
     let set_tag = || {
-        let cluster = view.observed.user_managed()?;
+        let cluster = view.observed.with_user_template()?;
         let server = view.servers.known()?.first()?;
         if image::repository(now) != image::repository(next) {
             return None;

@@ -190,7 +190,7 @@ fn too_slow(
         return Ok(Some(refusal.message));
     }
     // The operator has no setting for either limit.
-    if let Some(cluster) = view.observed.user_managed() {
+    if let Some(cluster) = view.observed.with_user_template() {
         refusal = refusal.hint(format!("In the chart's values, {change}"));
         if uses_running_servers(request) {
             let restart = Command::baoctl("upgrade rolling", &cluster.reference).args(flag);

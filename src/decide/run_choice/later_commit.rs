@@ -19,7 +19,7 @@ pub(super) fn has_same_servers(run: &RunRecord, observed: &Observation) -> bool 
 
 /// Whether the consent for `run` covers the present template. Only standing consent covers another image.
 fn is_covered(policy: &Policy, run: &RunRecord, observed: &Observation) -> bool {
-    let set = observed.user_managed().and(observed.voters.known());
+    let set = observed.user_template();
     has_same_servers(run, observed)
         && set.is_some_and(|it| policy.is_unattended() || run.target.is_image(it.image.as_deref()))
 }

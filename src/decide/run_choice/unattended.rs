@@ -140,7 +140,8 @@ pub(crate) fn work_of_a_person(policy: &Policy, facts: Facts<'_>) -> Option<Refu
     }
     let run = beginning.observed.recorded_run()?;
     // A revert of the template is the decision that such a run waits for.
-    let is_reverted = run.kind().is_on_chart() && set.is_some_and(|it| it.image == run.from_image);
+    let is_reverted =
+        run.kind().has_user_template() && set.is_some_and(|it| it.image == run.from_image);
     let why = if (run.until_no_return || run.has_stopped_early)
         && irreversible::is_ahead(run, beginning.observed)
         && !is_reverted
@@ -268,7 +269,7 @@ fn has_recovered(reason: HaltReason, observed: &Observation) -> bool {
 pub(super) fn only_waits(run: &Run, observed: &Observation) -> bool {
     let record = &run.record;
     !run.resumed
-        && record.kind().is_on_chart()
+        && record.kind().has_user_template()
         && record.restarts.is_empty()
         && record.template_image.is_none()
         && observed
@@ -287,7 +288,7 @@ pub(crate) struct Commit {
 
 impl Commit {
     pub(crate) fn of(observed: &Observation, servers: &[Server]) -> Option<Self> {
-        let set = observed.user_managed().and(observed.voters.known())?;
+        let set = observed.user_template()?;
         Some(Self {
             revision: set.update_revision.clone(),
             config_written_at: config_written_at(servers),
@@ -311,10 +312,7 @@ pub(crate) fn scaling(observed: &Observation) -> Option<NextStep> {
         .filter(|it| !it.assumed)?
         .peers
         .len();
-    let replicas = observed
-        .user_managed()
-        .and(observed.voters.known())?
-        .replicas as usize;
+    let replicas = observed.user_template()?.replicas as usize;
     (members != replicas).then(|| {
         NextStep::note(format!(
             "The StatefulSet has {replicas} replicas, and Raft has {members} members. baoctl \

@@ -117,7 +117,7 @@ pub(crate) fn may_outrun_snapshot(
     run.pending_snapshot().is_some()
         && run.template_image.is_none()
         && is_ahead(run, before)
-        && (has_fewer && run.kind().is_on_chart() || !is_ahead(run, now))
+        && (has_fewer && run.kind().has_user_template() || !is_ahead(run, now))
 }
 
 /// Returns true if a snapshot taken now can replace the one in the run record. There must be a

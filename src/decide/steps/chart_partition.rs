@@ -33,7 +33,7 @@ pub(crate) const HOLD: Action = Action::Hold {
 
 /// Whether these rules apply to a run.
 pub(crate) const fn applies(run: &RunRecord, set: &Workload) -> bool {
-    run.kind().is_on_chart() && set.partition().is_some()
+    run.kind().has_user_template() && set.partition().is_some()
 }
 
 /// Whether the run writes the partition. A restart works without it, so the user can waive the hold.

@@ -22,6 +22,7 @@ use crate::{
         world::World,
     },
     model::{
+        cluster::Cluster,
         fact::Fact,
         kubernetes::workload::{ContainerState, Pod, UpdateStrategy, Workload},
         names::{PodName, Pool},
@@ -85,9 +86,13 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
             if kind == Pool::Voters && !blockers.is_empty() {
                 return Decision::Wait { blockers };
             }
-            // The operator's pods have no preStop hook, so clients would reach this one after it has stopped.
+            // Without a preStop hook, clients would reach this pod after it has stopped.
             if let Some(added) = world.history.readiness.just_added(world.now)
-                && world.run.kind().replaces_operator()
+                && !world
+                    .observed
+                    .cluster
+                    .known()
+                    .is_some_and(Cluster::has_pre_stop_hook)
             {
                 let pods = vec![added.clone()];
                 return Decision::wait(Blocker::EndpointsLag { pods });
@@ -209,7 +214,7 @@ fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
     };
     let has_new_template = pod.revision != workload.update_revision
         && (workload.partition().is_none() || pod.revision != workload.current_revision);
-    world.run.kind().is_on_chart()
+    world.run.kind().has_user_template()
         && !pod.ready
         && is_from_run(pod, world.run)
         && (has_new_template || world.run.restarts(&pod.pod))

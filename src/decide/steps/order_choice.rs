@@ -8,7 +8,6 @@ use crate::{
             action::{Action, Hold, ReleaseBy},
             intent::{Order, OrderChoice},
             record::RunRecord,
-            run_kind::RunKind,
         },
         survey::{DryRun, Survey},
     },
@@ -34,9 +33,10 @@ pub(crate) fn choose(choice: OrderChoice, run: &RunRecord, survey: &Survey) -> (
         );
     }
     if run.kind().only_evicts() {
-        let why = match run.kind() {
-            RunKind::Restart => "a restart replaces pods only by eviction",
-            _ => "the pods of this StatefulSet are replaced only by eviction",
+        let why = if run.kind().uses_partition() {
+            "a restart replaces pods only by eviction"
+        } else {
+            "the pods of this StatefulSet are replaced only by eviction"
         };
         return (Order::LeaderLast, why.to_owned());
     }
@@ -116,8 +116,10 @@ pub(crate) fn expected_moves(order: Order, leader: Option<u32>, replicas: u32) -
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::{example::Example, example_parts::survey};
-    use crate::model::names::{PodName, PodRef, Pool};
+    use crate::{
+        decide::{example::Example, example_parts::survey},
+        model::names::{PodName, PodRef, Pool},
+    };
 
     fn led_by(leader: u32) -> Survey {
         let mut world = Example::three("2.6.2");

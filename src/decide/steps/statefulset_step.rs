@@ -212,8 +212,7 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
 /// operator.
 fn is_completed(world: &World<'_>) -> bool {
     let cluster = world.observed.cluster.known();
-    world.run.kind().replaces_operator()
-        && cluster.is_some_and(|cluster| is_at_rest(world, cluster))
+    world.run.kind().holds_lock() && cluster.is_some_and(|cluster| is_at_rest(world, cluster))
 }
 
 /// The voters and read replicas that are healthy and on the target in this observation.

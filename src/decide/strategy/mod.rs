@@ -21,9 +21,7 @@ fn next(world: &World<'_>) -> Decision {
         Fact::Unknown(why) => return Decision::unseen("the cluster resource", why),
     };
     match (world.run.kind(), &world.run.blue_green) {
-        (RunKind::ChartRollout | RunKind::ChartSetImage | RunKind::ChartRestart, _) => {
-            chart_rolling::next(world, cluster)
-        }
+        (RunKind::Chart(_), _) => chart_rolling::next(world, cluster),
         (_, Some(run)) => common::take_control_and_guard(world, cluster)
             .unwrap_or_else(|| blue_green::next(world, cluster, run)),
         (_, None) => common::take_control_and_guard(world, cluster)

@@ -20,7 +20,7 @@ pub(crate) fn secret(observed: &Observation, servers: &[Server]) -> SealSecret {
     match servers.first().map(|it| it.next.seal_secret()) {
         _ if storage_type::other_than_raft(observed).is_some() => SealSecret::Declared,
         // The operator keeps its key in an immutable Secret.
-        Some(SealSecret::WatchedKey) if observed.user_managed().is_none() => SealSecret::Declared,
+        Some(SealSecret::WatchedKey) if !observed.has_user_template() => SealSecret::Declared,
         secret => secret.unwrap_or(SealSecret::Declared),
     }
 }

@@ -68,7 +68,7 @@ impl<K: RepairKube, B, C: Clock> Examiner<'_, K, B, C> {
         observed: &Observation,
         servers: &[Server],
     ) -> Option<String> {
-        let set = observed.user_managed().and(observed.voters.known())?;
+        let set = observed.user_template()?;
         let is_unsealed = |it: &PodName| observed.node(it).is_some_and(NodeView::is_unsealed);
         let unsealed: Vec<&Server> = servers.iter().filter(|it| is_unsealed(&it.pod)).collect();
         let read = async { Ok::<_, PortError>(self.kube.replaced_key(set, &unsealed).await) };

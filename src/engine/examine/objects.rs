@@ -45,7 +45,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
             Occasion::Preflight(known) => return known.configuration.clone(),
             Occasion::Repair(_, inspection) => inspection,
             // The operator applies a configuration at once, so no change is pending.
-            _ if observed.user_managed().is_none() => return unread(),
+            _ if !observed.has_user_template() => return unread(),
             // Only the container knows the directory that it used before the ConfigMap changed. If a
             // server does not respond, its node may be down, and the read would only delay the diagnosis.
             _ if observed

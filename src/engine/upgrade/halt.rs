@@ -101,7 +101,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             }
             // This write wakes the operator, so it precedes the condition that the operator would reset.
             self.record_halt(ownership, &halt, observed).await;
-            if self.run.kind().replaces_operator() {
+            if self.run.kind().holds_lock() {
                 self.publish(ownership, &halt, observed).await?;
                 let is_untouched = observed
                     .cluster

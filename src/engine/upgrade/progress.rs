@@ -23,7 +23,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn operator_quiet(&self, run_state: &mut RunState, observed: &Observation) {
         if run_state.history.operator_quiet
             || !run_state.history.begun
-            || !self.run.kind().replaces_operator()
+            || !self.run.kind().pauses_operator()
         {
             return;
         }

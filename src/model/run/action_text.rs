@@ -11,7 +11,7 @@ impl fmt::Display for Action {
             Self::TakeLock {
                 displaced: Some(holder),
             } => write!(f, "take over the operation lock from {holder}"),
-            Self::Begin { record } if !record.kind().replaces_operator() => {
+            Self::Begin { record } if !record.kind().pauses_operator() => {
                 write!(f, "record run {}", record.id)
             }
             Self::Begin { record } => {

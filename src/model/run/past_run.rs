@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use super::{
     consent::Consent,
     record::{RunRecord, SnapshotRecord},
-    run_kind::RunKind,
 };
 use crate::model::{exit_code::ExitCode, text::sanitize::sanitized, version::Version};
 
@@ -194,7 +193,7 @@ impl PastRun {
             attempt.waivers.retain(|it| !first.waivers.contains(it));
         }
         let to = run.abandoned.as_ref().unwrap_or(&run.target.version);
-        let operation = if run.kind() == RunKind::BlueGreen {
+        let operation = if run.kind().changes_membership() {
             "blue/green upgrade"
         } else if *to == run.from {
             "restart"

@@ -308,7 +308,7 @@ impl RunRecord {
     /// Returns true if the run only replaces pods that already match their template.
     #[must_use]
     pub const fn is_restart(&self) -> bool {
-        self.kind().is_restart()
+        !self.restarts.is_empty()
     }
 
     /// Returns true if this instance of the pod is one that the restart must replace.

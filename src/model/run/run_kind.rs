@@ -1,28 +1,37 @@
 //! The kinds of run, and what each can do.
 //!
-//! The kind is not stored: it is derived from other fields of the run record. Only
-//! `decide::strategy` should match on the kind, to select a strategy module. Other code should call
-//! a method such as `replaces_pods`.
+//! The kind is not stored: it is derived from other fields of the run record. Only `decide::platform`
+//! selects rules by the kind. Shared rules call a method such as `replaces_pods`.
 
 use crate::model::{cluster::Cluster, run::record::RunRecord};
 
-/// What a run does, and on which platform.
+/// What a run does, and by which protocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RunKind {
-    /// A rolling upgrade or rollback under the operator.
+    Chart(ChartRun),
+    Partition(PartitionRun),
+}
+
+/// A run on a Helm chart cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ChartRun {
+    /// A rollout of the template that Helm or a GitOps tool wrote.
+    Rollout,
+    /// An upgrade with `--set-image`.
+    SetImage,
+    Restart,
+}
+
+/// A run under an operator with `Protocol::Partition`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PartitionRun {
+    /// A rolling upgrade or rollback.
     Rolling,
     /// A run with `--cr-only`, which finishes the operator's own rolling upgrade.
     CrOnly,
-    /// A restart under the operator.
     Restart,
     /// A blue/green upgrade or rollback.
     BlueGreen,
-    /// A rollout of the template that Helm or a GitOps tool wrote.
-    ChartRollout,
-    /// A Helm chart upgrade with `--set-image`.
-    ChartSetImage,
-    /// A restart of a Helm chart cluster.
-    ChartRestart,
 }
 
 /// Where the target of a run is declared.
@@ -36,31 +45,67 @@ pub(crate) enum TargetSource {
     SetImage,
 }
 
+/// Who owns the template.
 impl RunKind {
     pub(crate) const fn target_source(self) -> TargetSource {
         match self {
-            Self::Rolling | Self::CrOnly | Self::Restart | Self::BlueGreen => TargetSource::Spec,
-            Self::ChartRollout | Self::ChartRestart => TargetSource::Template,
-            Self::ChartSetImage => TargetSource::SetImage,
+            Self::Chart(ChartRun::Rollout | ChartRun::Restart) => TargetSource::Template,
+            Self::Chart(ChartRun::SetImage) => TargetSource::SetImage,
+            Self::Partition(_) => TargetSource::Spec,
         }
     }
 
-    /// Returns true if the run pauses the operator, holds the operation lock and reports its
-    /// progress in the OpenBaoCluster's status.
-    pub(crate) const fn replaces_operator(self) -> bool {
-        matches!(self.target_source(), TargetSource::Spec)
+    /// Whether the user's own tool, such as Helm, writes the pod template and the server configuration.
+    pub(crate) const fn has_user_template(self) -> bool {
+        !matches!(self.target_source(), TargetSource::Spec)
+    }
+}
+
+/// Who holds the cluster.
+impl RunKind {
+    /// Whether the operator must stay paused until the run ends.
+    pub(crate) const fn pauses_operator(self) -> bool {
+        match self {
+            Self::Chart(_) => false,
+            Self::Partition(_) => true,
+        }
     }
 
+    /// Whether the run holds the operation lock, and writes its progress, halt and result to the status.
+    pub(crate) const fn holds_lock(self) -> bool {
+        match self {
+            Self::Chart(_) => false,
+            Self::Partition(_) => true,
+        }
+    }
+
+    /// Whether the operator has created a login for the run, with the policy that it needs.
+    pub(crate) const fn has_operator_login(self) -> bool {
+        match self {
+            Self::Chart(_) => false,
+            Self::Partition(_) => true,
+        }
+    }
+}
+
+/// How a pod is replaced.
+impl RunKind {
     /// Returns true if the operator gives the StatefulSet the `RollingUpdate` strategy, so the run must
     /// keep Kubernetes from replacing pods too early. On a chart cluster, that depends on the Helm
     /// values instead (`decide::steps::chart_partition`).
     pub(crate) const fn uses_partition(self) -> bool {
-        matches!(self, Self::Rolling | Self::CrOnly | Self::Restart)
+        match self {
+            Self::Chart(_) | Self::Partition(PartitionRun::BlueGreen) => false,
+            Self::Partition(_) => true,
+        }
     }
 
     /// Returns true if Kubernetes does not replace the pods, so baoctl must evict each one.
     pub(crate) const fn only_evicts(self) -> bool {
-        self.is_restart() || matches!(self, Self::ChartRollout | Self::ChartSetImage)
+        match self {
+            Self::Chart(_) | Self::Partition(PartitionRun::Restart) => true,
+            Self::Partition(_) => false,
+        }
     }
 
     /// Returns true if the run restarts each voter on its existing volume.
@@ -70,38 +115,27 @@ impl RunKind {
 
     /// Returns true if the run adds and removes Raft members.
     pub(crate) const fn changes_membership(self) -> bool {
-        matches!(self, Self::BlueGreen)
-    }
-
-    pub(crate) const fn is_on_chart(self) -> bool {
-        matches!(
-            self,
-            Self::ChartRollout | Self::ChartSetImage | Self::ChartRestart
-        )
-    }
-
-    pub(crate) const fn is_restart(self) -> bool {
-        matches!(self, Self::Restart | Self::ChartRestart)
+        matches!(self, Self::Partition(PartitionRun::BlueGreen))
     }
 }
 
 impl RunRecord {
     /// Returns true if this run needs the operator paused, but `spec.paused` is not true.
     pub(crate) fn is_unpaused(&self, cluster: &Cluster) -> bool {
-        self.kind().replaces_operator() && !cluster.is_paused()
+        self.kind().pauses_operator() && !cluster.is_paused()
     }
 
     pub(crate) const fn kind(&self) -> RunKind {
         let restarts = !self.restarts.is_empty();
         // Only a run on a Helm chart cluster pins the revision of the template.
         match self.target.revision {
-            Some(_) if restarts => RunKind::ChartRestart,
-            Some(_) if self.template_image.is_some() => RunKind::ChartSetImage,
-            Some(_) => RunKind::ChartRollout,
-            None if restarts => RunKind::Restart,
-            None if self.blue_green.is_some() => RunKind::BlueGreen,
-            None if self.cr_only => RunKind::CrOnly,
-            None => RunKind::Rolling,
+            Some(_) if restarts => RunKind::Chart(ChartRun::Restart),
+            Some(_) if self.template_image.is_some() => RunKind::Chart(ChartRun::SetImage),
+            Some(_) => RunKind::Chart(ChartRun::Rollout),
+            None if restarts => RunKind::Partition(PartitionRun::Restart),
+            None if self.blue_green.is_some() => RunKind::Partition(PartitionRun::BlueGreen),
+            None if self.cr_only => RunKind::Partition(PartitionRun::CrOnly),
+            None => RunKind::Partition(PartitionRun::Rolling),
         }
     }
 }

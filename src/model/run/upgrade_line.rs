@@ -9,7 +9,7 @@ use crate::model::{
     names::ClusterRef,
     run::{
         record::RunRecord,
-        run_kind::{RunKind, TargetSource},
+        run_kind::{ChartRun, PartitionRun, RunKind, TargetSource},
     },
     version::Version,
 };
@@ -65,10 +65,14 @@ impl<'a> UpgradeLine<'a> {
                 _ if run.took_over && !is_redirected => Opening::TakeOver {
                     cr_only: run.cr_only,
                 },
-                RunKind::BlueGreen => Opening::BlueGreen,
-                RunKind::Restart | RunKind::ChartRestart => Opening::Restart,
-                RunKind::ChartSetImage => Opening::SetImage,
-                RunKind::Rolling | RunKind::CrOnly | RunKind::ChartRollout => Opening::Rolling,
+                RunKind::Partition(PartitionRun::BlueGreen) => Opening::BlueGreen,
+                RunKind::Partition(PartitionRun::Restart) | RunKind::Chart(ChartRun::Restart) => {
+                    Opening::Restart
+                }
+                RunKind::Chart(ChartRun::SetImage) => Opening::SetImage,
+                RunKind::Partition(PartitionRun::Rolling)
+                | RunKind::Partition(PartitionRun::CrOnly)
+                | RunKind::Chart(ChartRun::Rollout) => Opening::Rolling,
             },
             cluster,
             to: &run.target.version,
