@@ -5,12 +5,10 @@ use std::time::Duration;
 use super::connect::session::Session;
 use crate::{
     bao::Transport,
-    decide::{
-        assessment::operator_failing,
-        operator::{
-            acceptance::{Acceptance, PATIENCE, judge},
-            reconciliation::last_error,
-        },
+    decide::operator::{
+        acceptance::{Acceptance, PATIENCE, judge},
+        problems::operator_failing,
+        reconciliation::last_error,
     },
     engine,
     engine::Stop,

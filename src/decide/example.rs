@@ -8,7 +8,7 @@ use super::{
     Decision,
     example_parts::{address, cluster, node, peer, pod, target},
     observed::history::History,
-    operator::published_progress,
+    operator::partition::published_progress,
     strategy,
     world::World,
 };

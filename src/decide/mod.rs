@@ -1,13 +1,14 @@
 //! Pure functions that decide what to do next from the observed state.
 
 pub(crate) mod assessment;
-pub mod blue_green;
+pub(crate) mod chart;
 pub(crate) mod diagnosis;
 pub mod facts;
 pub(crate) mod fleet;
 pub mod observed;
 pub mod operator;
 pub(crate) mod planning;
+pub(crate) mod platform;
 pub mod preflight;
 pub(crate) mod repair;
 pub mod run_choice;

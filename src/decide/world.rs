@@ -3,11 +3,15 @@
 use std::time::Duration;
 
 use super::observed::history::History;
-use crate::model::{
-    kubernetes::workload::Pod,
-    names::PodName,
-    observation::Observation,
-    run::{intent::DriverChange, record::RunRecord},
+use crate::{
+    decide::facts::target_reached::at_rest_with,
+    model::{
+        cluster::Cluster,
+        kubernetes::workload::Pod,
+        names::PodName,
+        observation::Observation,
+        run::{intent::DriverChange, record::RunRecord},
+    },
 };
 
 /// Everything that a decision depends on. Decisions use no client, clock or random numbers.
@@ -34,4 +38,12 @@ impl<'a> World<'a> {
     pub fn pod(&self, name: &PodName) -> Option<&'a Pod> {
         self.observed.pod(name)
     }
+}
+
+/// Whether the final status was written, judging by the cluster being idle on the run's target
+/// version. A restart does not change the version, so its cluster also looks idle if someone just
+/// removed the lock. For a restart, this process must therefore have written the status itself.
+pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
+    at_rest_with(cluster, &world.run.target.version.to_string())
+        && (world.history.completed || !world.run.is_restart())
 }

@@ -1,7 +1,7 @@
 # Source edits that inject bugs into a copy of baoctl. `rule` quotes whole lines of `file`, ignoring
 # indentation, and `wrong` replaces them. added/src/bugs.rs defines `bugs::has` and describes each
 # bug. If you change a quoted line in the sources, update its entry here.
-- file: src/k8s/operator/status_writes.rs
+- file: src/k8s/operator/partition/status_writes.rs
   rule: |
     let kind = Patch::Apply(plane.manager());
   wrong: |
@@ -37,7 +37,7 @@
         metadata = json!({});
     }
 
-- file: src/k8s/operator/status.rs
+- file: src/k8s/operator/partition/status.rs
   rule: |
     if is_there(object, "/operationLock") {
   wrong: |
@@ -222,13 +222,13 @@
     };
     if older {
 
-- file: src/decide/operator/at_rest.rs
+- file: src/decide/facts/target_reached.rs
   rule: |
     && (cluster.lock()).is_none_or(OperationLock::is_for_backup)
   wrong: |
     && (cluster.lock().is_none_or(OperationLock::is_for_backup) || bugs::has(Bug::KeepsTheLock))
 
-- file: src/decide/operator/at_rest.rs
+- file: src/decide/operator/partition/at_rest.rs
   rule: |
     if held || workload.maintenance_ours || workload.operator_hold {
   wrong: |
@@ -291,7 +291,7 @@
     }
     let target = pod.revision == workload.update_revision && !world.run.restarts(&pod.pod);
 
-- file: src/decide/operator/operation_lock.rs
+- file: src/decide/operator/partition/operation_lock.rs
   rule: |
     if let Some(hold) = safe_to_unpause::before_leaving(world) {
         return Some(Decision::Act(hold));
@@ -335,7 +335,7 @@
   wrong: |
     timeouts::bounded(crate::decide::wrong::mutate(next(world), world), world)
 
-- file: src/decide/strategy/operator_rolling.rs
+- file: src/decide/operator/partition/steps.rs
   rule: |
     if let Some(decision) = prepare(world, cluster) {
   wrong: |
@@ -348,7 +348,7 @@
         && let Some(decision) = prepare(world, cluster)
     {
 
-- file: src/decide/operator/published_progress.rs
+- file: src/decide/operator/partition/published_progress.rs
   rule: |
     gates::on_target(pod, voters, world.run, world.observed)
   wrong: |
@@ -399,7 +399,7 @@
     }
     /// The pods whose servers report themselves as active, whether or not the others agree.
 
-- file: src/decide/steps/preparing.rs
+- file: src/decide/operator/partition/steps.rs
   rule: |
     if let Some(decision) = statefulset_step::hold(world) {
   wrong: |
@@ -453,12 +453,13 @@
     pub mod world;
     mod wrong;
 
-- file: src/decide/blue_green/mod.rs
+- file: src/decide/operator/partition/blue_green/mod.rs
   rule: |
-    pub(super) use self::unsafe_to_stop::is_changing_over;
+    mod unsafe_to_stop;
   wrong: |
     mod wrong;
-    pub(super) use self::{unsafe_to_stop::is_changing_over, wrong::mutate};
+    mod unsafe_to_stop;
+    pub(crate) use self::wrong::mutate;
 
 - file: src/decide/facts/unreached.rs
   rule: |
@@ -660,7 +661,7 @@
             return Vec::new();
         }
 
-- file: src/decide/run_choice/cure.rs
+- file: src/decide/chart/cure_run.rs
   rule: |
     let from = led
   wrong: |

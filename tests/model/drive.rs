@@ -3,8 +3,9 @@
 use baoctl::{
     decide::{
         Decision,
+        facts::control::is_under_way,
         observed::{broken::Broken, history::History},
-        operator::operation_lock,
+        operator::idle::unquiet,
         strategy,
         world::World as Given,
     },
@@ -141,7 +142,7 @@ impl Drive {
         self.mutant.bend_look(&mut observed);
         history.observe(&observed, NOW);
         if let Some(cluster) = observed.cluster.known() {
-            history.begun |= operation_lock::is_under_way(&run, cluster);
+            history.begun |= is_under_way(&run, cluster);
         }
         if history.begun && !history.operator_quiet {
             let given = Given {
@@ -155,7 +156,7 @@ impl Drive {
             let quiet = observed
                 .cluster
                 .known()
-                .is_some_and(|cluster| operation_lock::unquiet(&given, cluster).is_none());
+                .is_some_and(|cluster| unquiet(&given, cluster).is_none());
             history.operator_quiet = quiet;
         }
         let mut decision = self.ask(&run, &observed, &history);

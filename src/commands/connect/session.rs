@@ -15,15 +15,15 @@ use super::{
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{
-        diagnosis::login_advice,
-        operator::{migration, protocol},
+        operator::{login::create_account, migration, unknown_protocol},
         planning::permissions::Access,
         preflight::Intent,
     },
-    engine::{self, WithDeadlines, examine::Examiner},
+    engine,
+    engine::{WithDeadlines, examine::Examiner},
     error::Error,
-    input,
-    k8s::{self, Kube, OperatorAccount, RequestCounts},
+    input, k8s,
+    k8s::{Kube, OperatorAccount, RequestCounts},
     model::{
         advice::{command::Command, next_step::NextStep},
         check::missing_flag::MissingFlag,
@@ -407,7 +407,7 @@ impl<T: Transport, C: Clock + 'static> Session<T, C> {
     /// The step that creates the account of the default login, if that login has failed without it.
     pub(crate) fn step_to_create_account(&self) -> Option<NextStep> {
         let failure = self.nodes.login_failure().filter(|_| self.access.jwt)?;
-        login_advice::create_account(&failure, &self.cluster)
+        create_account(&failure, &self.cluster)
     }
 
     /// Revokes the tokens that this session obtained by logging in, if their policy allows it. A
@@ -493,7 +493,7 @@ pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
 
 /// Fails if baoctl must not change the objects of the cluster's operator.
 pub(crate) fn refuse_unknown_protocol(cluster: &Cluster) -> Result<(), Error> {
-    refuse(protocol::obstacle(cluster))
+    refuse(unknown_protocol::obstacle(cluster))
 }
 
 fn refuse(obstacle: Option<(String, Vec<NextStep>)>) -> Result<(), Error> {

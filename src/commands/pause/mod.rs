@@ -24,8 +24,11 @@ use super::{
 use crate::{
     cli::{PauseArgs, target::TargetArgs},
     decide::{
-        operator::protocol,
-        run_choice::{Goal, pause_to_end, refuse_doubtful_spec, refuse_to_unpause},
+        operator::{
+            unknown_protocol,
+            unpause::{refuse_doubtful_spec, refuse_to_unpause},
+        },
+        run_choice::{Goal, pause_to_end},
     },
     error::Error,
     model::{
@@ -238,7 +241,8 @@ pub(super) async fn end_lone_pause(
         return Ok(None);
     };
     let cluster = kubernetes.cluster_to_change().await?;
-    let may_take_over = cluster.rolling_upgrade().is_some() && !protocol::is_unknown(&cluster);
+    let may_take_over =
+        cluster.rolling_upgrade().is_some() && !unknown_protocol::is_unknown(&cluster);
     if !matches!(cluster.run, Fact::Known(None)) || may_take_over {
         return Ok(None);
     }

@@ -6,10 +6,10 @@ use crate::{
     cli::typed::Typed,
     commands::acceptance,
     decide::{
-        operator::reconciliation::last_error,
+        operator::{login::rebind_roles, reconciliation::last_error},
         repair::{
             View, after_cancellation, after_migration, after_success, check_same_source, continues,
-            rebind_roles, remaining_problems, report, restart_read_replicas, to_continue,
+            remaining_problems, report, restart_read_replicas, to_continue,
         },
     },
     engine::{Stop, repair::Failure},

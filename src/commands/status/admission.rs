@@ -14,7 +14,7 @@ use crate::{
         request::Request,
     },
     decide::{
-        operator::protocol,
+        operator::unknown_protocol,
         run_choice::{
             Beginning,
             admission::{Obstacle, obstacle, required_flags},
@@ -214,7 +214,7 @@ impl Admission<'_> {
     /// Returns `None` for a repair, whose other rules the assessment has applied, and for a command with
     /// a placeholder in place of its version.
     fn obstacle(&self, command: &Command) -> Option<Obstacle> {
-        if let Some((_, instead)) = protocol::obstacle(self.facts.beginning.cluster) {
+        if let Some((_, instead)) = unknown_protocol::obstacle(self.facts.beginning.cluster) {
             return Some(Obstacle::Direction(instead));
         }
         let words = [&command.program].into_iter().chain(&command.args);

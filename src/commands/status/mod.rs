@@ -35,7 +35,8 @@ use crate::{
             pending::{changed_key, restart_anyway},
             storage_advice, storage_type, versions,
         },
-        operator::{migration, protocol, safe_to_unpause::replaced_by_unpausing},
+        operator::{migration, unknown_protocol},
+        platform,
         repair::to_end,
         run_choice::{admission::required_flags, unattended::current_halt},
         stuck_upgrade,
@@ -200,7 +201,7 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
         } else if status.exit_code == ExitCode::Ok
             && !has_problem
             && assessment.last_result.is_none()
-            && !protocol::is_unknown(&session.cluster)
+            && !unknown_protocol::is_unknown(&session.cluster)
         {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
@@ -213,7 +214,7 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
 async fn end_of_pause<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> NextStep {
     let cluster = &session.cluster;
     if cluster.pause_requested.is_none() {
-        return protocol::unpause(cluster);
+        return unknown_protocol::unpause(cluster);
     }
     let user = session.kubernetes.user().await.unwrap_or_default();
     let resume = Command::baoctl("resume", &cluster.reference);
@@ -345,17 +346,19 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
         let why = format!("no server was contacted: {why}; pass their CA with --ca-cert FILE");
         status.refuse(why);
     }
-    let kind = status.run.as_ref().map(RunRecord::kind);
+
     if let (Some(cluster), Some(voters)) = (observed.cluster.known(), observed.voters.known())
-        && kind.is_some_and(|kind| kind.replaces_pods())
+        && let Some(run) = &status.run
     {
-        status.replaced_by_unpausing = replaced_by_unpausing(cluster, voters);
+        status.replaced_by_unpausing =
+            platform::advice::list_replaced_by_unpausing(run, cluster, voters);
     }
     let live = holder.known().is_some_and(Option::is_some);
     if let Some(cluster) = observed.cluster.known()
         && !live
     {
-        let Recovery { problems, next } = stuck_upgrade::of(cluster, &observed, &assessment);
+        let Recovery { problems, next } =
+            platform::advice::diagnose_upgrade(cluster, &observed, &assessment);
         // If an API group migration is in the way, show only the advice about that migration. The
         // other suggested commands would be refused.
         let (problems, next) = migration::obstacle(cluster)

@@ -7,22 +7,20 @@ use crate::{
     bao::Transport,
     commands::{
         output::show::Show,
-        pause::{self, end_pause},
+        pause,
+        pause::end_pause,
         preflight::{first_observation::FirstObservation, reading::Reading},
     },
     decide::{
         diagnosis::restore_path::restorable,
         facts::leadership,
-        operator::rendering,
+        platform,
         run_choice::{
             Goal, later_commit,
             work::{Relabeling, Run, Work},
         },
     },
-    engine::{
-        End, Engine, Outcome, data_version,
-        unrecorded::{self, Failure},
-    },
+    engine::{End, Engine, Outcome, data_version, unrecorded, unrecorded::Failure},
     error::Error,
     event::EventKind,
     model::{
@@ -258,13 +256,10 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         } else {
             None
         };
-        let to_change = cluster.chart().and_then(|it| it.values_to_change(run));
-        (to_change.into_iter())
-            .chain(rendering::pending_rollout(
-                run,
-                cluster,
-                kube.image_failure_policy(),
-            ))
+        let rollout =
+            platform::plan::warn_of_later_rollout(run, cluster, kube.image_failure_policy());
+        rollout
+            .into_iter()
             .chain(kube.spec_changed_in_pause().warning())
             .chain(late)
             .collect()

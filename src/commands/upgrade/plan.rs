@@ -8,8 +8,8 @@ use crate::{
     commands::{preflight::evaluation::Checked, request::Request, trial::Planned},
     decide::{
         facts::versions::may_be_one_way,
-        operator::hand_over,
         planning::{outline::outline, without_leader_move},
+        platform,
         run_choice::work::Run,
         safety::verification,
     },
@@ -20,10 +20,7 @@ use crate::{
         config::server_config::ConfigChange,
         exit_code::ExitCode,
         kubernetes::replacement::Replacement,
-        run::{
-            intent::DriverChange,
-            plan::{Plan, PlanStep},
-        },
+        run::plan::{Plan, PlanStep},
     },
     ports::Clock,
     ui::document::{Document, UpgradePlan},
@@ -47,15 +44,13 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
     } else {
         outline(record, survey, &evaluation.order_reason)
     };
-    let mut plan = hand_over::plan(plan, request.driver_change);
+    let mut plan = platform::plan::hand_over(plan, record, &survey.observed, request.driver_change);
     plan.uses_maintenance = session.kubernetes.kube.uses_maintenance();
     let voters = survey.observed.voters.known();
     plan.probe_seconds = voters.map(|it| it.probe_seconds.saturating_add(it.min_ready_seconds));
     plan.config_changes
         .extend(distinct_changes(survey.replacements()));
-    if request.driver_change == DriverChange::ToOperator {
-        hand_over::add_rendering(&mut plan, record, &survey.observed);
-    }
+
     if request.change.verify.verify.is_some() {
         verification::add_to_plan(&mut plan, record);
     }

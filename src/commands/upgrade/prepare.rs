@@ -27,12 +27,14 @@ use crate::{
     },
     decide::{
         assessment::assess,
-        facts::pending::{next_restart, print_role},
+        facts::{
+            pending::{next_restart, print_role},
+            pod_state::is_fully_ready,
+        },
+        operator::{operator_work, operator_work::OperatorWork},
         planning::without_leader_move,
         preflight::{doubt, missing_flags::lacks_only_flags},
         run_choice::{
-            is_fully_ready,
-            operator_work::{self, OperatorWork},
             unattended,
             work::{Aim, Purpose, Refused, Run, Work},
         },

@@ -9,7 +9,6 @@ mod drain;
 mod gate;
 mod infrastructure;
 mod no_leader;
-mod operator;
 mod pending_change;
 mod placement;
 mod repair;
@@ -32,7 +31,6 @@ pub(crate) use self::{
     clusters::{ways_to_keep, without},
     gate::{Gate, gate},
     no_leader::is_lost,
-    operator::operator_failing,
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, take_over_rollout},
     runner::runner_problem,
@@ -45,7 +43,7 @@ use super::{
     safety::{cluster_health::cluster_health, quorum},
 };
 use crate::{
-    decide::facts::members,
+    decide::{facts::members, platform},
     model::{
         advice::{command::Command, next_step::NextStep},
         assessment::{Assessment, Problem, ProblemId, Role, Server},
@@ -116,7 +114,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     problems.extend(fault.or_else(|| template::irreversible(own).filter(|_| keeps_storage)));
     problems.extend(template::downgrade(own, evidence));
     problems.extend(context.expiring_certificate());
-    problems.extend(operator::problems(own));
+    problems.extend(platform::advice::find_problems(own));
     problems.extend(seal::pending_change(context));
     restarts::add_problems(context, &health, &mut problems);
     let mut assessment = Assessment {

@@ -9,9 +9,8 @@ use super::{
 };
 use crate::{
     decide::{
-        blue_green,
         facts::{leadership, members::promotion, pod_failure, start_steps_done::is_unrecorded},
-        operator::{rendering, safe_to_unpause::replaced_by_unpausing},
+        platform,
         safety::{gates, idle, irreversible, leader_candidates, pod_deletion::ClaimAtRisk},
         steps::{chart_partition, hung_step_down},
         waiting::blocked_eviction,
@@ -316,7 +315,8 @@ impl Halted<'_> {
                 NextStep::run(
                     "To continue without the operator, which can then restart every pod again \
                      without a step-down when it returns",
-                    self.resume().flag("--ignore-check", rendering::CHECK),
+                    self.resume()
+                        .flag("--ignore-check", CheckId::OperatorTemplate),
                 ),
             ],
             HaltReason::CannotLead => then(
@@ -419,7 +419,7 @@ impl Halted<'_> {
                 )
             }
             HaltReason::VolumesOwned => {
-                then(blue_green::disown_commands(run, observed, cluster), THEN)
+                then(platform::advice::keep_volumes(run, observed, cluster), THEN)
             }
             HaltReason::VolumesLeft => {
                 let command =
@@ -713,13 +713,10 @@ impl Halted<'_> {
             };
             steps.push(NextStep::run("For details", command));
         }
-        // Warn if unpausing the operator would replace pods. This does not apply to a blue/green
-        // run, because there the operator's own update strategy never replaces pods.
         let seen = observed.cluster.known().zip(observed.voters.known());
-        if run.kind().uses_partition()
-            && seen
-                .is_some_and(|(cluster, voters)| !replaced_by_unpausing(cluster, voters).is_empty())
-        {
+        if seen.is_some_and(|(cluster, voters)| {
+            !platform::advice::list_replaced_by_unpausing(run, cluster, voters).is_empty()
+        }) {
             steps.push(self.baoctl(
                 "Before you unpause the operator, check which pods that would replace",
                 "status",

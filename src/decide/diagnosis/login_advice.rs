@@ -1,12 +1,8 @@
 //! The next steps after a failed login.
 
-use crate::{
-    decide::operator::protocol,
-    model::{
-        advice::{command::Command, next_step::NextStep},
-        cluster::Cluster,
-        server::login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
-    },
+use crate::model::{
+    advice::{command::Command, next_step::NextStep},
+    server::login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
 };
 
 /// The steps that fix the cause. If a login failed, the last step suggests passing a token instead.
@@ -30,27 +26,6 @@ pub(crate) fn steps(failure: &LoginFailure) -> Vec<NextStep> {
         "To use a token instead of this login, pass --token-file FILE",
     ));
     steps
-}
-
-/// The command that creates the account of the operator's login, if that is what the login lacks. The
-/// operator creates it only for its own first upgrade.
-pub(crate) fn create_account(failure: &LoginFailure, cluster: &Cluster) -> Option<NextStep> {
-    let is_missing = matches!(
-        failure,
-        LoginFailure::NoJwt {
-            cause: NoJwt::NoAccount,
-            ..
-        }
-    );
-    let needs_operator = (cluster.operator())
-        .is_some_and(|it| it.profile.marks_owned_objects() && !it.profile.keeps_unmarked_objects());
-    let preflight = Command::baoctl("preflight", &cluster.reference).arg("--trial");
-    (is_missing && !protocol::is_unknown(cluster)).then(|| {
-        NextStep::run(
-            "To create the login's ServiceAccount, run once with the Role for upgrades",
-            preflight.args(needs_operator.then_some("--as-operator")),
-        )
-    })
 }
 
 /// The steps for a pod of an unattended command, which has no token to pass instead. `user` is its name in

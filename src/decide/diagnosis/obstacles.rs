@@ -7,14 +7,14 @@ use crate::{
             members::{is_spare, promotion},
             pod_failure,
         },
-        operator::pinned_target,
+        platform,
         safety::quorum,
     },
     model::{
         advice::{command::Command, next_step::NextStep},
         names::PodName,
         observation::Observation,
-        run::{record::RunRecord, run_kind::TargetSource},
+        run::record::RunRecord,
         server::node::NodeView,
     },
 };
@@ -30,20 +30,8 @@ pub(crate) fn obstacles(
         return Vec::new();
     };
     let mut lines = Vec::new();
-    // If the run takes its target from the OpenBaoCluster's spec and the spec now names another
-    // one, the user must change it back. A run that follows the pod template adopts the new target
-    // instead.
-    if run.kind().target_source() == TargetSource::Spec
-        && pinned_target::asks_for_another(run, cluster)
-        && super::another_target::corrected_spec(run, observed).is_none()
-    {
-        lines.push(NextStep::run(
-            format!(
-                "To set the spec back to the run's target, {}",
-                run.target.version
-            ),
-            pinned_target::patch_to_target(run, cluster),
-        ));
+    if super::another_target::corrected_spec(run, observed).is_none() {
+        lines.extend(platform::advice::restore_target(run, cluster));
     }
     if let Some(membership) = observed.membership.known() {
         lines.extend(quorum::removal_steps(membership, observed));
@@ -80,12 +68,11 @@ fn without_vote(observed: &Observation) -> impl Iterator<Item = PodName> {
 
 #[cfg(test)]
 mod tests {
+    use super::*;
     use crate::{
         decide::example::Example,
         model::{fact::Fact, kubernetes::workload::ContainerState},
     };
-
-    use super::*;
 
     #[test]
     fn every_obstacle_to_resuming_is_listed_with_a_remedy() {

@@ -3,6 +3,7 @@
 pub mod absence;
 pub(crate) mod absent_servers;
 pub(crate) mod cluster_ids;
+pub mod control;
 pub(crate) mod cure;
 pub(crate) mod data_version;
 pub(crate) mod downtime;
@@ -22,6 +23,7 @@ pub mod start_steps_done;
 pub(crate) mod startup;
 pub(crate) mod storage_advice;
 pub(crate) mod storage_type;
+pub mod target_reached;
 pub(crate) mod unreached;
 pub(crate) mod unseal;
 pub(crate) mod versions;

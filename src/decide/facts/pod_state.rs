@@ -2,12 +2,11 @@
 
 use std::borrow::Cow;
 
+use super::pod_failure;
 use crate::model::{
-    kubernetes::workload::{ContainerState, Pod},
+    kubernetes::workload::{ContainerState, Pod, Workload},
     run::blocker::Blocker,
 };
-
-use super::pod_failure;
 
 /// The blocker for a pod that is not Ready.
 #[must_use]
@@ -115,6 +114,15 @@ pub fn kept_by(pod: &Pod) -> Option<String> {
         (Some(finalizers), Some(lost)) => Some(format!("{finalizers}; {lost}")),
         (finalizers, lost) => finalizers.or(lost),
     }
+}
+
+/// Whether every pod exists and is Ready.
+pub(crate) fn is_fully_ready(voters: &Workload) -> bool {
+    let ready = voters
+        .pods
+        .iter()
+        .filter(|pod| pod.ready && !pod.terminating);
+    ready.count() == voters.replicas as usize
 }
 
 #[cfg(test)]

@@ -1,17 +1,21 @@
-//! Rules that apply only under the operator: its lock, its status and its rollouts.
+//! The rules that apply under every operator, and one folder for each protocol.
 
 pub(crate) mod acceptance;
-pub mod at_rest;
-pub mod hand_over;
+pub(crate) mod checks;
+pub mod idle;
+pub(crate) mod login;
 pub(crate) mod migration;
-pub mod operation_lock;
+pub(crate) mod operator_work;
+pub mod partition;
 pub(crate) mod pinned_target;
-pub(crate) mod protocol;
-pub mod published_progress;
+pub(crate) mod problems;
 pub(crate) mod reconciliation;
-pub(crate) mod rendering;
+pub(crate) mod repair;
 pub(crate) mod restore_lock;
-pub mod rollout_hold;
-pub mod safe_to_unpause;
-pub(crate) mod shown_phase;
+pub(crate) mod roll_forward;
+pub(crate) mod rollback;
+pub(crate) mod rolling_run;
 pub(crate) mod target_spelling;
+pub(crate) mod template_waiver;
+pub(crate) mod unknown_protocol;
+pub(crate) mod unpause;

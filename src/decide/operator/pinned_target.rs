@@ -5,14 +5,14 @@ use serde_json::json;
 
 use crate::{
     decide::{
-        facts::{start_steps_done::is_declared, versions::is},
-        operator::at_rest::asks_for_target,
+        facts::{start_steps_done::is_declared, target_reached::asks_for_target, versions::is},
         world::World,
     },
     model::{
         advice::command::Command,
         cluster::Cluster,
         names::ClusterRef,
+        operation_lock::OperationLock,
         operator::status::upgrade_status,
         run::{
             halt::{Halt, HaltReason},
@@ -138,4 +138,18 @@ pub(crate) fn patch_to_target(run: &RunRecord, cluster: &Cluster) -> Command {
 fn has_begun(run: &RunRecord, cluster: &Cluster) -> bool {
     let upgrade = upgrade_status(cluster);
     upgrade.is_some_and(|upgrade| is(&upgrade.target_version, &run.target.version))
+}
+
+/// Describes who holds the lock and, if known, why.
+#[must_use]
+pub(crate) fn lock_held(lock: &OperationLock, run: &RunRecord, cluster: &Cluster) -> String {
+    let held = format!(
+        "the operation lock ({}) is held by {}",
+        lock.operation, lock.holder
+    );
+    if lock.is_baoctl() {
+        return held;
+    }
+    let why = version_changed(run, cluster).map_or_else(String::new, |why| format!(": {why}"));
+    format!("{held}, so the operator is running its own operation{why}")
 }

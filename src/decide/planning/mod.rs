@@ -1,7 +1,6 @@
 //! What a run will do, for the plan and for preflight.
 
 pub(crate) mod outline;
-pub(super) mod outline_blue_green;
 pub(crate) mod permissions;
 pub(crate) mod planned_writes;
 pub(crate) mod without_leader_move;

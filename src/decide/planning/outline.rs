@@ -1,34 +1,30 @@
 //! Builds the plan shown to the user: the expected steps, in order. It is only a forecast, and the
 //! run does not execute it.
 
-use super::outline_blue_green;
 use crate::{
     decide::{
         facts::{
-            downtime, leadership,
-            start_steps_done::{is_declared, is_locked, is_recorded, seen},
+            downtime, leadership, start_steps_done::seen, target_reached::asks_for_target,
             versions::is_one_way,
         },
-        operator::{at_rest::asks_for_target, rendering},
+        platform,
         preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
         safety::{gates, irreversible},
         steps::{
             chart_partition, first_leader::runs_the_target, hung_step_down, next_pod::goes_first,
-            order_choice::expected_moves, statefulset_step::is_held,
+            order_choice::expected_moves,
         },
     },
     model::{
-        cluster::Cluster,
         config::server_config::changes,
         kubernetes::workload::{Pod, Workload},
         names::{ClusterRef, PodName, Pool},
         observation::Observation,
         run::{
-            action::{Action, ReleaseBy},
-            intent::{DriverChange, Order},
+            action::ReleaseBy,
+            intent::Order,
             plan::{Plan, PlanStep},
             record::RunRecord,
-            run_kind::{ChartRun, PartitionRun, RunKind},
         },
         survey::Survey,
     },
@@ -37,7 +33,7 @@ use crate::{
 /// Lists what is left to do for a run.
 pub(crate) fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
     let servers = survey.servers();
-    let plan = steps(run, survey, order_reason);
+    let plan = platform::plan::outline(run, &survey.observed, order_reason);
     Plan {
         step_down_fallback: if plan.leader_moves > 0 {
             hung_step_down::in_plan(run, &survey.observed)
@@ -57,159 +53,86 @@ pub(crate) fn outline(run: &RunRecord, survey: &Survey, order_reason: &str) -> P
     }
 }
 
-fn steps(run: &RunRecord, survey: &Survey, order_reason: &str) -> Plan {
-    let observed = &survey.observed;
-    let leader = leadership::leader(observed).ok().map(|leader| leader.pod);
-    let reference = observed.cluster.known().map_or_else(
-        || ClusterRef {
-            namespace: String::new(),
-            name: String::new(),
-        },
-        |cluster| cluster.reference.clone(),
-    );
-    if let Some(colours) = &run.blue_green {
-        return outline_blue_green::outline(run, colours, observed, reference);
-    }
-    let mut draft = Draft {
-        run,
-        observed,
-        resource: format!("openbaocluster/{}", reference.name),
-        leader,
-        steps: Vec::new(),
-        point_of_no_return: None,
-    };
-    match run.kind() {
-        RunKind::Chart(_) => {
-            draft.prepare_chart(&reference);
-        }
-        RunKind::Partition(PartitionRun::CrOnly) => draft.snapshot(),
-        RunKind::Partition(PartitionRun::Rolling)
-        | RunKind::Partition(PartitionRun::Restart)
-        | RunKind::Partition(PartitionRun::BlueGreen) => {
-            draft.prepare(find_unheld(run, observed));
-        }
-    }
-    let rendering = rendering::due(run, observed, DriverChange::None);
-    let mut rendering = rendering.map(|reason| rendering::plan_step(&reference, reason));
-    let first = rendering.take_if(|_| !rendering::has_image(run, observed));
-    draft.steps.extend(first);
-    for kind in [Pool::ReadReplicas, Pool::Voters] {
-        if let Some(workload) = observed
-            .workload(kind)
-            .filter(|workload| workload.replicas > 0)
-        {
-            draft.pool(kind, workload);
-        }
-    }
-    if let Some(step) = rendering {
-        draft.steps.push(step);
-        draft.add_step("replace every pod again, one at a time, with the leader last".to_owned());
-    }
-    if run.cr_only {
-        draft.prepare(Vec::new());
-    }
-    if run.kind().holds_lock() {
-        draft.finish();
-    } else {
-        draft.write_strategy("restore the update strategy", &reference);
-        draft.write("remove the run record", on_lease(&reference));
-        let owner = observed.cluster.known().and_then(Cluster::template_owner);
-        if let Some(owner) = owner
-            && run.kind() == RunKind::Chart(ChartRun::SetImage)
-        {
-            draft.add_step(owner.values_to_change(&run.target.image));
-        }
-    }
-    let has_passed_it = irreversible::shut_by(&run.from, run, observed).is_some();
-    let led_by_the_new = leader.is_some_and(|leader| draft.is_done(leader));
-    Plan {
-        cluster: reference,
-        from: run.leaves().clone(),
-        to: run.target.version.clone(),
-        image: run.target.image.clone(),
-        order: run.order,
-        order_reason: order_reason.to_owned(),
-        leader: leader.map(|leader| leader.pod.name.clone()),
-        leader_moves: if led_by_the_new {
-            0
-        } else {
-            let is_steered = leader.is_none() || draft.leads_first();
-            let order = if is_steered {
-                run.order
-            } else {
-                Order::LeaderLast
-            };
-            let ordinal = leader.map(|leader| leader.ordinal);
-            expected_moves(order, ordinal, run.target.replicas)
-        },
-        steps: draft.steps,
-        point_of_no_return: if has_passed_it {
-            None
-        } else {
-            draft.point_of_no_return
-        },
-        colours: None,
-        waivers: run.waivers.clone(),
-        config_changes: Vec::new(),
-        client_impact: None,
-        step_down_fallback: None,
-        probe_seconds: None,
-        uses_maintenance: false,
-    }
-}
-
-/// The StatefulSets that the run must still hold.
-fn find_unheld(run: &RunRecord, observed: &Observation) -> Vec<(Pool, String)> {
-    [Pool::ReadReplicas, Pool::Voters]
-        .into_iter()
-        .filter_map(|kind| Some((kind, observed.workload(kind)?)))
-        .filter(|(_, workload)| {
-            // Once the template has the target image, the run is already lowering the partition, so
-            // do not plan a step that holds this StatefulSet.
-            let begun = run.target.is_image(workload.image.as_deref());
-            workload.replicas > 0 && !is_held(workload) && !begun
-        })
-        .map(|(kind, workload)| (kind, workload.name.clone()))
-        .collect()
-}
-
-/// The location of the run record for a cluster that has no OpenBaoCluster.
-fn on_lease(cluster: &ClusterRef) -> String {
-    let annotation = RunRecord::ANNOTATION;
-    format!(
-        "lease/baoctl-{} metadata.annotations[{annotation}]",
-        cluster.name
-    )
-}
-
 /// A plan under construction.
-struct Draft<'a> {
-    run: &'a RunRecord,
-    observed: &'a Observation,
-    resource: String,
+pub(crate) struct Draft<'a> {
+    pub(crate) run: &'a RunRecord,
+    pub(crate) observed: &'a Observation,
+    pub(crate) cluster: ClusterRef,
     leader: Option<&'a Pod>,
-    steps: Vec<PlanStep>,
+    pub(crate) steps: Vec<PlanStep>,
     point_of_no_return: Option<usize>,
 }
 
-impl Draft<'_> {
-    fn prepare_chart(&mut self, cluster: &ClusterRef) {
-        if !is_recorded(self.run, self.observed) {
-            self.write("record the run", on_lease(cluster));
+impl<'a> Draft<'a> {
+    pub(crate) fn new(run: &'a RunRecord, observed: &'a Observation) -> Self {
+        let cluster = observed.cluster.known().map_or_else(
+            || ClusterRef {
+                namespace: String::new(),
+                name: String::new(),
+            },
+            |cluster| cluster.reference.clone(),
+        );
+        Self {
+            run,
+            observed,
+            cluster,
+            leader: leadership::leader(observed).ok().map(|leader| leader.pod),
+            steps: Vec::new(),
+            point_of_no_return: None,
         }
-        if !self.observed.voters.known().is_some_and(is_held) {
-            self.write_strategy("hold the rollout with the partition", cluster);
-        }
-        self.snapshot();
-        self.move_leader();
     }
 
-    fn write_strategy(&mut self, text: &str, cluster: &ClusterRef) {
-        if chart_partition::is_written(self.run, self.observed) {
-            self.write(
-                text,
-                format!("statefulset/{} spec.updateStrategy", cluster.name),
-            );
+    pub(crate) fn into_plan(self, order_reason: &str) -> Plan {
+        let Self {
+            run,
+            observed,
+            leader,
+            ..
+        } = self;
+        let has_passed_it = irreversible::shut_by(&run.from, run, observed).is_some();
+        let led_by_the_new = leader.is_some_and(|leader| self.is_done(leader));
+        Plan {
+            from: run.leaves().clone(),
+            to: run.target.version.clone(),
+            image: run.target.image.clone(),
+            order: run.order,
+            order_reason: order_reason.to_owned(),
+            leader: leader.map(|leader| leader.pod.name.clone()),
+            leader_moves: if led_by_the_new {
+                0
+            } else {
+                let is_steered = leader.is_none() || self.leads_first();
+                let order = if is_steered {
+                    run.order
+                } else {
+                    Order::LeaderLast
+                };
+                let ordinal = leader.map(|leader| leader.ordinal);
+                expected_moves(order, ordinal, run.target.replicas)
+            },
+            cluster: self.cluster,
+            steps: self.steps,
+            point_of_no_return: if has_passed_it {
+                None
+            } else {
+                self.point_of_no_return
+            },
+            colours: None,
+            waivers: run.waivers.clone(),
+            config_changes: Vec::new(),
+            client_impact: None,
+            step_down_fallback: None,
+            probe_seconds: None,
+            uses_maintenance: false,
+        }
+    }
+
+    /// Adds the replacement of every pod. `is_rendered` is set if the operator writes the template.
+    pub(crate) fn replace_pods(&mut self, is_rendered: bool) {
+        for kind in [Pool::ReadReplicas, Pool::Voters] {
+            if let Some(workload) = self.observed.workload(kind).filter(|it| it.replicas > 0) {
+                self.replace_pool(kind, workload, is_rendered);
+            }
         }
     }
 
@@ -220,59 +143,7 @@ impl Draft<'_> {
             .is_some_and(|set| chart_partition::descends(self.run, set))
     }
 
-    fn prepare(&mut self, held: Vec<(Pool, String)>) {
-        let run = self.run;
-        let resource = self.resource.clone();
-        let lock = |outline: &mut Self| {
-            if !is_locked(run, outline.observed) {
-                outline.write(
-                    "acquire the operation lock",
-                    format!("{resource} status.operationLock"),
-                );
-            }
-        };
-        let pauses_first = self
-            .observed
-            .cluster
-            .known()
-            .is_some_and(|it| it.is_locked_for_upgrade() && !it.is_paused());
-        if !pauses_first {
-            lock(self);
-        }
-        if !is_recorded(run, self.observed) {
-            self.write(
-                "record the run and pause the operator",
-                format!(
-                    "{resource} metadata.annotations[{}], spec.paused",
-                    RunRecord::ANNOTATION
-                ),
-            );
-        }
-        if pauses_first {
-            lock(self);
-        }
-        if !run.cr_only {
-            self.snapshot();
-        }
-        self.move_leader();
-        for (kind, name) in held {
-            let text = format!(
-                "hold the {kind} with the partition, so that unpausing the operator does not \
-                 replace any pod"
-            );
-            let writes = format!("statefulset/{name} spec.updateStrategy");
-            self.steps.push(PlanStep::writing(&text, writes).internal());
-        }
-        let is_selected = seen(self.observed, |cluster| is_declared(run, cluster));
-        if !is_selected && !run.is_restart() {
-            self.write(
-                &Action::declare(run).to_string(),
-                format!("{resource} spec.version, spec.image, status.upgrade, status.conditions"),
-            );
-        }
-    }
-
-    fn move_leader(&mut self) {
+    pub(crate) fn move_leader(&mut self) {
         if self.leads_first() && self.leader.is_some_and(|it| runs_the_target(self.run, it)) {
             self.add_step(
                 "from here on, step down each server that leads when its turn comes".to_owned(),
@@ -284,7 +155,7 @@ impl Draft<'_> {
         }
     }
 
-    fn snapshot(&mut self) {
+    pub(crate) fn snapshot(&mut self) {
         if let Some(file) = self.run.pending_snapshot() {
             self.add_step(format!("save a Raft snapshot to {file} and verify it"));
         }
@@ -344,10 +215,10 @@ impl Draft<'_> {
         }
     }
 
-    fn pool(&mut self, kind: Pool, workload: &Workload) {
+    fn replace_pool(&mut self, kind: Pool, workload: &Workload, is_rendered: bool) {
         let run = self.run;
         let statefulset = format!("statefulset/{}", workload.name);
-        let is_rendered = rendering::due(run, self.observed, DriverChange::None).is_some();
+
         if !is_rendered && !run.target.is_image(workload.image.as_deref()) {
             self.write(
                 &format!("set the image of the {kind}"),
@@ -392,7 +263,7 @@ impl Draft<'_> {
                     &format!(
                         "clear the operator's failure status so that the operator replaces {pod}"
                     ),
-                    format!("{} status.upgrade", self.resource),
+                    format!("openbaocluster/{} status.upgrade", self.cluster.name),
                 );
                 continue;
             }
@@ -487,31 +358,11 @@ impl Draft<'_> {
         }
     }
 
-    fn finish(&mut self) {
-        let resource = self.resource.clone();
-        let strategy = if self.run.is_restart() {
-            ""
-        } else {
-            "; the StatefulSets' spec.updateStrategy back to RollingUpdate, partition 0"
-        };
-        self.write(
-            "write the final status",
-            format!(
-                "{resource} status.currentVersion, status.upgrade, status.operationLock{strategy}"
-            ),
-        );
-        let paused = self.run.paused_before.unwrap_or(false);
-        self.write(
-            "return control to the operator",
-            format!("{resource} metadata.managedFields, spec.paused={paused}"),
-        );
-    }
-
-    fn add_step(&mut self, text: String) {
+    pub(crate) fn add_step(&mut self, text: String) {
         self.steps.push(PlanStep::says(text));
     }
 
-    fn write(&mut self, text: &str, writes: String) {
+    pub(crate) fn write(&mut self, text: &str, writes: String) {
         self.steps.push(PlanStep::writing(text, writes));
     }
 }

@@ -1,15 +1,17 @@
 //! Checks of the Kubernetes API: connectivity, clock skew, the user's permissions, and admission of
 //! the planned writes.
 
-use crate::model::{
-    check::{CheckId, finding::Finding, missing_flag::MissingFlag},
-    fact::Fact,
-    rights::HOLDS_ROLLOUT,
-    run::intent::Order,
-    survey::{DryRun, Permission},
+use super::{Preflight, evaluate_fact, print_role, services, workload};
+use crate::{
+    decide::platform,
+    model::{
+        check::{CheckId, finding::Finding, missing_flag::MissingFlag},
+        fact::Fact,
+        rights::HOLDS_ROLLOUT,
+        run::intent::Order,
+        survey::{DryRun, Permission},
+    },
 };
-
-use super::{Preflight, evaluate_fact, green_services, print_role, services, workload};
 
 const IMPERSONATION: &str = "Pass --as-operator to send the writes that the operator's admission \
                              policy denies as the operator's ServiceAccount";
@@ -100,7 +102,7 @@ pub(super) fn admission(preflight: &Preflight<'_>) -> Finding {
                 }
             )
         );
-        if other_order || green_services::is_reported(action, answer) {
+        if other_order || platform::checks::reports_dry_run(preflight, action, answer) {
             continue;
         }
         match answer {

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use super::{Preflight, config::for_gap, is_irreversible, pending_spec, print_policy};
+use super::{Preflight, config::for_gap, is_irreversible, print_policy};
 use crate::{
     decide::{
         facts::{downtime, leadership},
+        platform,
         trial::report,
     },
     model::{
@@ -153,7 +154,7 @@ pub(super) fn must_be_tried(
 }
 
 pub(super) fn devices(preflight: &Preflight<'_>) -> Finding {
-    pending_spec::or_refusal(preflight, of_stanzas(preflight))
+    platform::checks::check_unrendered(preflight, of_stanzas(preflight))
 }
 
 fn of_stanzas(preflight: &Preflight<'_>) -> Finding {

@@ -67,7 +67,7 @@ pub(super) fn has_spare(preflight: &Preflight<'_>) -> bool {
 }
 
 /// Makes a warning a doubt, unless the change is a recovery.
-pub(super) fn raise(preflight: &Preflight<'_>, warning: Finding) -> Finding {
+pub(crate) fn raise(preflight: &Preflight<'_>, warning: Finding) -> Finding {
     if is_recovery(preflight) {
         return warning;
     }

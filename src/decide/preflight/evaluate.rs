@@ -2,22 +2,32 @@
 
 use self::Function::{Any, OfBlueGreen, OfCluster, OfOperator, OfVersionData, OfVoters, WithLogin};
 use super::{
-    Preflight, Restart, access, audit, autopilot, backup, blocked, blue_green, chart, cluster,
-    config, disruption_budget, evaluate_fact, excuse, job_images, node_id, nodes, operator,
-    ownership_marks, pending_spec, plugin_stanzas, plugins, problems::Problems, proposal, quota,
-    raft, read_only, replacement, reviewer_token, scaling::Scaling, seal, services, storage, token,
-    trial, unanswered, version, without_login, without_raft, workload,
+    Preflight, Restart, access, audit, autopilot, backup, blocked, cluster, config,
+    disruption_budget, evaluate_fact, excuse, node_id, nodes, plugin_stanzas, plugins,
+    problems::Problems, proposal, quota, raft, read_only, replacement, reviewer_token,
+    scaling::Scaling, seal, services, storage, token, trial, unanswered, version, without_login,
+    without_raft, workload,
 };
-use crate::model::{
-    blue_green::blue_green_run::BlueGreenRun,
-    check::{
-        CheckId, Scope, check_functions,
-        finding::{self, Finding},
-        remark::Remark,
+use crate::{
+    decide::{
+        chart::checks as chart,
+        operator::{
+            checks::{last_backup, ownership_marks, pending_spec, release, resource, rollout},
+            partition::checks::{blue_green, job_images, template},
+        },
     },
-    cluster::Cluster,
-    kubernetes::workload::Workload,
-    operator::OperatorCluster,
+    model::{
+        blue_green::blue_green_run::BlueGreenRun,
+        check::{
+            CheckId, Scope, check_functions,
+            finding::{self, Finding},
+            remark::Remark,
+        },
+        cluster::Cluster,
+        kubernetes::workload::Workload,
+        operator::OperatorCluster,
+        run::run_kind::RunKind,
+    },
 };
 
 /// The function of a check, by what it takes for granted.
@@ -67,13 +77,15 @@ pub(super) fn evaluate(preflight: &Preflight<'_>) -> Vec<Finding> {
 fn evaluate_row(preflight: &Preflight<'_>, id: CheckId, function: Function) -> Option<Finding> {
     let run = preflight.run;
     let observed = &preflight.survey.observed;
-    match id.rules().scope {
-        Scope::Operator if run.kind().has_user_template() => {
+    match (id.rules().scope, run.kind()) {
+        (Scope::Operator | Scope::Partition, RunKind::Chart(_)) => {
             return Some(skip_without_operator(id));
         }
-        Scope::Chart if !run.kind().has_user_template() => return None,
-        Scope::BlueGreen if run.blue_green.is_none() => return None,
-        Scope::All | Scope::Operator | Scope::Chart | Scope::BlueGreen => {}
+        (Scope::Chart, RunKind::Partition(_)) => return None,
+        (Scope::BlueGreen, _) if run.blue_green.is_none() => return None,
+        (Scope::All | Scope::Operator | Scope::BlueGreen, _)
+        | (Scope::Chart, RunKind::Chart(_))
+        | (Scope::Partition, RunKind::Partition(_)) => {}
     }
     Some(match function {
         Any(check) => check(preflight),

@@ -6,8 +6,6 @@ mod audit;
 mod autopilot;
 mod backup;
 mod blocked;
-mod blue_green;
-mod chart;
 mod cluster;
 pub(super) mod config;
 mod cure;
@@ -15,19 +13,14 @@ mod disruption_budget;
 pub(crate) mod doubt;
 mod evaluate;
 mod excuse;
-mod green_services;
 pub(crate) mod idle;
 mod intent;
-mod job_images;
 mod lock_out;
 pub(crate) mod missing_flags;
 mod no_token;
 mod node_id;
 mod nodes;
 mod occasion;
-mod operator;
-mod ownership_marks;
-mod pending_spec;
 mod per_pod;
 mod plugin_stanzas;
 mod plugins;
@@ -37,7 +30,6 @@ mod quota;
 mod raft;
 pub(crate) mod read_only;
 pub(crate) mod record;
-mod refused_template;
 mod replacement;
 mod reviewer_token;
 mod scaling;
@@ -90,13 +82,13 @@ use crate::model::{
 /// The input of every check.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Preflight<'a> {
-    intent: &'a Intent,
+    pub(super) intent: &'a Intent,
     /// The planned record of a new run, or the stored one of an unfinished run.
-    run: &'a RunRecord,
+    pub(super) run: &'a RunRecord,
     /// Whether baoctl or the operator has already begun the run.
-    resuming: bool,
-    survey: &'a Survey,
-    assessment: &'a Assessment,
+    pub(super) resuming: bool,
+    pub(super) survey: &'a Survey,
+    pub(super) assessment: &'a Assessment,
 }
 
 impl Preflight<'_> {
@@ -106,7 +98,7 @@ impl Preflight<'_> {
     }
 
     /// Whether this command or an earlier one of the run has the waiver.
-    fn waives(&self, waiver: &Waiver) -> bool {
+    pub(super) fn waives(&self, waiver: &Waiver) -> bool {
         self.intent.waives(waiver) || self.run.waivers.contains(waiver)
     }
 
@@ -209,7 +201,7 @@ fn is_before_point_of_no_return(preflight: &Preflight<'_>) -> bool {
 }
 
 /// Whether the old version may be unable to lead after this run.
-fn is_irreversible(preflight: &Preflight<'_>) -> bool {
+pub(super) fn is_irreversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
     is_before_point_of_no_return(preflight)
         || facts::versions::may_be_one_way(
@@ -244,7 +236,7 @@ fn without_login(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding> {
 
 /// The command that runs this upgrade with `image`. A hint must not only name a flag that `resume` or
 /// `preflight` lacks.
-fn with_image(preflight: &Preflight<'_>, image: &str) -> Command {
+pub(super) fn with_image(preflight: &Preflight<'_>, image: &str) -> Command {
     let run = preflight.run;
     let cluster = &preflight.intent.cluster;
     let opening = match run.kind() {
@@ -265,7 +257,7 @@ fn with_image(preflight: &Preflight<'_>, image: &str) -> Command {
 }
 
 /// The step that prints the Role for this kind of run.
-fn print_role(preflight: &Preflight<'_>) -> NextStep {
+pub(super) fn print_role(preflight: &Preflight<'_>) -> NextStep {
     let run = preflight.run;
     let command = Command::baoctl("rbac", &preflight.intent.cluster)
         .optional("--for", run.blue_green.as_ref().map(|_| "bluegreen"))
@@ -287,7 +279,7 @@ fn print_policy() -> NextStep {
 }
 
 /// Evaluates a check on a fact, or returns an unknown finding if the fact could not be read.
-fn evaluate_fact<T>(
+pub(super) fn evaluate_fact<T>(
     id: CheckId,
     what: &str,
     fact: &Fact<T>,

@@ -30,11 +30,11 @@ pub(crate) enum Subject {
 }
 
 impl Subject {
-    pub(super) const fn is_proposed(&self) -> bool {
+    pub(crate) const fn is_proposed(&self) -> bool {
         matches!(self, Self::Image | Self::Manifests(_))
     }
 
-    pub(super) const fn has_manifests(&self) -> bool {
+    pub(crate) const fn has_manifests(&self) -> bool {
         matches!(self, Self::Manifests(_))
     }
 }

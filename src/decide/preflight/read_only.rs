@@ -28,7 +28,7 @@ pub(crate) fn is_read_only(survey: &Survey) -> bool {
 }
 
 /// Whether these checks precede no run, and the account could start none.
-pub(super) fn applies(preflight: &Preflight<'_>) -> bool {
+pub(crate) fn applies(preflight: &Preflight<'_>) -> bool {
     !matches!(preflight.intent.subject, Subject::Run) && is_read_only(preflight.survey)
 }
 

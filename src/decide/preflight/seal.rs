@@ -5,12 +5,13 @@ use super::{
     config::{evaluate_pending, for_gap, syntax_error, to_be_replaced, unverified},
     doubt,
     nodes::without_key_holders,
-    pending_spec, plugin_stanzas, seal_key,
+    plugin_stanzas, seal_key,
 };
 use crate::{
     decide::{
         assessment::sealed_namespaces,
         facts::{downtime, leadership, maintenance::GUIDE, server_log, startup},
+        platform,
         safety::seal,
     },
     model::{
@@ -86,7 +87,7 @@ pub(super) fn service(preflight: &Preflight<'_>) -> Finding {
 /// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which
 /// every server is unsealed manually.
 pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
-    pending_spec::or_refusal(preflight, of_stanzas(preflight))
+    platform::checks::check_unrendered(preflight, of_stanzas(preflight))
 }
 
 fn of_stanzas(preflight: &Preflight<'_>) -> Finding {

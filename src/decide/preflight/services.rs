@@ -1,9 +1,10 @@
 //! Checks of the Services that clients use.
 
-use super::{Preflight, green_services, print_role};
+use super::{Preflight, print_role};
 use crate::{
     decide::{
         facts::downtime,
+        platform,
         safety::services::{CHECK, to_track},
     },
     model::{
@@ -63,9 +64,7 @@ pub(super) fn selectors(preflight: &Preflight<'_>) -> Finding {
             "Restore the setting. If clients do not use this Service, pass --ignore-check {CHECK}"
         ));
     }
-    let of_green = green_services::check_revisions(preflight, services, &tracked)
-        .or_else(|| green_services::check_labels(preflight, &tracked));
-    if let Some(finding) = of_green {
+    if let Some(finding) = platform::checks::check_services(preflight, services, &tracked) {
         return finding;
     }
     let names: Vec<&str> = tracked.iter().map(|it| it.name.as_str()).collect();

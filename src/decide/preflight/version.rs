@@ -13,7 +13,7 @@ use crate::{
                 NAMED_ADVISORIES, is_one_way, may_be_one_way, missing_fixes, stops_before_the_door,
             },
         },
-        operator::{at_rest::asks_for_target, rendering, target_spelling},
+        platform,
         run_choice::swap_tag,
         safety::irreversible,
     },
@@ -28,7 +28,6 @@ use crate::{
             waiver::Waiver,
         },
         fact::Fact,
-        platform::Platform,
         run::{record::RunRecord, run_kind::TargetSource},
         version::Version,
         version_data::{Feature, VersionData},
@@ -260,7 +259,7 @@ pub(super) fn image_tag(preflight: &Preflight<'_>) -> Finding {
             ),
         );
     }
-    if let Some(finding) = refused_by_operator(preflight) {
+    if let Some(finding) = platform::checks::check_target(preflight) {
         return finding;
     }
     // Only warn about an image that OpenBao does not publish, because the user may have built it.
@@ -275,51 +274,6 @@ pub(super) fn image_tag(preflight: &Preflight<'_>) -> Finding {
         )
         .remedy("baoctl checks the version that each server reports after it starts"),
     }
-}
-
-/// A run that is under way must be able to end, and a restart writes no spec.
-fn refused_by_operator(preflight: &Preflight<'_>) -> Option<Finding> {
-    let run = preflight.run;
-    let observed = &preflight.survey.observed;
-    let cluster = observed.cluster.known()?;
-    let is_declared = asks_for_target(run, cluster);
-    if !matches!(cluster.platform(), Platform::Operator(it) if it.validates_target())
-        || run.is_restart()
-        || run.abandoned.is_some()
-        || preflight.resuming && is_declared
-    {
-        return None;
-    }
-    let (why, version) = target_spelling::obstacle(run, observed)?;
-    let finding = Finding::fail(CheckId::VersionImageTag, why);
-    let image = match &run.target.image {
-        image if image.contains('@') => image.clone(),
-        image => format!("{image}@sha256:DIGEST"),
-    };
-    if is_declared {
-        return Some(finding.remedy(format!(
-            "Set spec.version to {version} and spec.image to {image}, and repeat this command"
-        )));
-    }
-    let mut accepted = run.clone();
-    accepted.target.version = version;
-    let accepted = &Preflight {
-        run: &accepted,
-        ..*preflight
-    };
-    Some(if run.target.image == image {
-        finding.run(
-            "To upgrade without that suffix",
-            with_image(accepted, &image),
-        )
-    } else {
-        finding.run(
-            format!(
-                "The operator accepts any tag with a digest. Replace IMAGE with {image}, and run"
-            ),
-            with_image(accepted, "IMAGE"),
-        )
-    })
 }
 
 /// Handles an upgrade that is irreversible according to the `--version-data` file, but not
@@ -470,7 +424,7 @@ fn by_snapshot(preflight: &Preflight<'_>, older: &Version) -> Vec<NextStep> {
 fn is_refused_by_operator(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
     let cluster = preflight.survey.observed.cluster.known();
-    cluster.is_some_and(|it| rendering::is_refused(run, it))
+    cluster.is_some_and(|it| it.refuses_upgrade(&run.from, &run.target.version))
 }
 
 pub(super) fn storage(preflight: &Preflight<'_>) -> Finding {

@@ -8,7 +8,7 @@ use crate::{
             storage_advice::{self, Release},
             storage_type, versions,
         },
-        operator::{migration, restore_lock},
+        platform,
         run_choice::Refusal,
     },
     model::{
@@ -72,12 +72,8 @@ pub(super) fn uses_raft(view: &View) -> Result<(), Refusal> {
 /// state is unknown.
 pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
     let name = &cluster.reference;
-    let lock = cluster.lock();
-    if let Some((why, steps)) = migration::obstacle(cluster) {
-        Err(Refusal::new(why).steps(steps))
-    } else if cluster.is_deleting() {
-        Err(Refusal::new(format!("{name} is being deleted")))
-    } else if let Fact::Unknown(why) = &cluster.run {
+    platform::advice::admit_repair(cluster)?;
+    if let Fact::Unknown(why) = &cluster.run {
         Err(Refusal::new(format!(
             "the run record cannot be read: {why}"
         )))
@@ -87,17 +83,6 @@ pub(super) fn cluster(cluster: &Cluster, view: &View) -> Result<(), Refusal> {
             "To see how to finish it or roll it back",
             Command::baoctl("status", name),
         ))
-    } else if lock.is_some_and(|lock| !lock.may_be_taken_over()) {
-        Err(Refusal::new("the operator is restoring a snapshot")
-            .steps(restore_lock::release_steps(cluster)))
-    } else if let Some(origin) = cluster
-        .operator()
-        .and_then(|it| it.ownership_marks.restore_origin.as_ref())
-    {
-        Err(Refusal::new(format!(
-            "{name} was created by a restore ({origin}), so admission denies pausing its operator"
-        ))
-        .hint("Restore a snapshot into a new cluster"))
     } else if let Fact::Unknown(why) = &view.observed.read_replicas {
         Err(Refusal::new(format!(
             "the read replicas are unknown: {why}"

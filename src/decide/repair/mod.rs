@@ -13,7 +13,7 @@ mod migration;
 mod mirrors;
 mod new_volume;
 mod next;
-mod origin;
+pub(crate) mod origin;
 mod pins;
 mod plan;
 mod receivers;
@@ -41,7 +41,7 @@ pub(crate) use self::{
     mirrors::resolve_mirrors,
     new_volume::role_for,
     next::{Act, Attempt, Backup, Decision, Memory, next},
-    origin::{rebind_roles, volume_to_compare},
+    origin::volume_to_compare,
     pins::check_unchanged,
     plan::{Plan, Proposal, kept_cluster, propose},
     resume::continues,

@@ -4,15 +4,12 @@
 
 use super::{View, checks};
 use crate::model::{
-    advice::{command::Command, next_step::NextStep},
     assessment::ProblemId,
-    cluster::Cluster,
-    operator::spec::RoleBinding,
     repair::{Contents, CurrentMounts, Volume},
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(crate) enum Origin {
     Own,
     /// The cluster is new, so it has no data to lose.
     Unneeded,
@@ -22,7 +19,7 @@ pub(super) enum Origin {
     Unknown(String),
 }
 
-pub(super) fn of(snapshot: &Contents, view: &View) -> Origin {
+pub(crate) fn of(snapshot: &Contents, view: &View) -> Origin {
     let is_own = match &view.current_mounts {
         CurrentMounts::Stored(it) | CurrentMounts::Listed(it) if it.overlaps(&snapshot.mounts) => {
             true
@@ -44,36 +41,6 @@ pub(super) fn of(snapshot: &Contents, view: &View) -> Origin {
         CurrentMounts::Unknown(why) if !is_own => Origin::Unknown(why.clone()),
         _ => Origin::Own,
     }
-}
-
-/// The steps after a restore that may have brought the operator's roles of another OpenBaoCluster. Until they
-/// are done, the operator cannot log in, and its next rollout stalls without an error. `before` is the view
-/// from before the restore.
-pub(crate) fn rebind_roles(snapshot: &Contents, cluster: &Cluster, before: &View) -> Vec<NextStep> {
-    let bindings = cluster
-        .operator()
-        .map_or(&[][..], |it| &it.spec.role_bindings);
-    if bindings.is_empty() || of(snapshot, before) == Origin::Own {
-        return Vec::new();
-    }
-    let why = NextStep::note(
-        "If the snapshot is from another OpenBaoCluster, even one of the same name, the operator \
-         and baoctl cannot log in until you correct the restored roles. Log in to this cluster as \
-         an administrator of the snapshot",
-    );
-    let write = |it: &RoleBinding| {
-        // Without `role_type`, an update makes the role one for OIDC.
-        let command =
-            Command::new("bao", "write").arg(format!("auth/jwt-operator/role/{}", it.role));
-        NextStep::run(
-            format!("To replace the binding of {}", it.role),
-            command.arg("role_type=jwt").arg(&it.setting),
-        )
-    };
-    [why]
-        .into_iter()
-        .chain(bindings.iter().map(write))
-        .collect()
 }
 
 /// Names the cluster that saved the snapshot.

@@ -26,7 +26,7 @@ pub enum RunChoice {
 impl RunChoice {
     /// Returns the result for a cluster with no pending change. This is normally `Nothing`. If a
     /// server reports a version other than `version`, it is a refusal that suggests `remedy`.
-    pub(super) fn nothing_to_upgrade(
+    pub(crate) fn nothing_to_upgrade(
         beginning: &Beginning<'_>,
         version: &Version,
         remedy: NextStep,
@@ -47,8 +47,12 @@ impl RunChoice {
         Err(refusal.steps([remedy]))
     }
 
+    pub(crate) fn nothing_to_resume() -> Self {
+        Self::Nothing("there is no unfinished upgrade and no pause to end".to_owned())
+    }
+
     /// Marks the run as new, because its record was built from the cluster and is not stored yet.
-    pub(super) fn into_new_run(self) -> Self {
+    pub(crate) fn into_new_run(self) -> Self {
         match self {
             Self::Run { run, .. } => Self::Run {
                 run,
@@ -61,7 +65,7 @@ impl RunChoice {
     /// Turns `Nothing` into `EndPause` if this user paused the cluster and may end the pause.
     /// Upgrades without `--to` call this, so that a GitOps sync that does not change the version
     /// still unpauses the operator.
-    pub(super) fn or_end_pause(self, beginning: &Beginning<'_>) -> Self {
+    pub(crate) fn or_end_pause(self, beginning: &Beginning<'_>) -> Self {
         let Self::Nothing(why) = self else {
             return self;
         };
@@ -73,7 +77,7 @@ impl RunChoice {
     }
 
     /// A run that is not stored yet.
-    pub(super) fn new_run(run: RunRecord) -> Self {
+    pub(crate) fn new_run(run: RunRecord) -> Self {
         Self::Run {
             run: Box::new(run),
             resumed: false,
@@ -81,7 +85,7 @@ impl RunChoice {
     }
 
     /// A run that is already recorded in the cluster.
-    pub(super) fn resumed(run: RunRecord) -> Self {
+    pub(crate) fn resumed(run: RunRecord) -> Self {
         Self::Run {
             run: Box::new(run),
             resumed: true,

@@ -41,7 +41,7 @@ pub(crate) fn stage(cluster: &Cluster, observed: &Observation) -> Option<Stage> 
 }
 
 /// A baoctl command, with the flags that it needs if the upgrade has no run record.
-pub(super) fn command(
+pub(crate) fn command(
     subcommand: &'static str,
     cluster: &Cluster,
     observed: &Observation,
@@ -90,7 +90,7 @@ fn has_pod_of_other_image(voters: &Workload) -> bool {
 }
 
 /// Whether `running` is `declared`, possibly pinned to a digest by the operator or by admission.
-pub(super) fn is_same_image(running: &str, declared: &str) -> bool {
+pub(crate) fn is_same_image(running: &str, declared: &str) -> bool {
     let is_pinned = running.contains('@') && !declared.contains('@');
     running == declared
         || is_pinned
@@ -99,7 +99,7 @@ pub(super) fn is_same_image(running: &str, declared: &str) -> bool {
 }
 
 /// Whether the spec names another version or image than the one that runs.
-pub(super) fn spec_has_other_target(cluster: &Cluster, observed: &Observation) -> bool {
+pub(crate) fn spec_has_other_target(cluster: &Cluster, observed: &Observation) -> bool {
     let Some(current) = cluster.current_version.as_deref() else {
         return false;
     };
@@ -142,7 +142,7 @@ pub(crate) fn awaits_restart(observed: &Observation, set: &Workload) -> bool {
 }
 
 /// Returns `spec.image` if the spec declares an upgrade to `version` that is not finished.
-pub(super) fn pending_image(
+pub(crate) fn pending_image(
     cluster: &Cluster,
     observed: &Observation,
     version: &Version,
@@ -159,7 +159,7 @@ pub(super) fn pending_image(
 /// Returns the image that the cluster ran before the upgrade from version `from` to version `to`.
 /// Takes the image from a pod that still runs `from`. If there is no such pod, derives it by
 /// changing the tag of the new image, `target`.
-pub(super) fn previous_image(
+pub(crate) fn previous_image(
     observed: &Observation,
     from: &Version,
     to: &Version,

@@ -1,39 +1,20 @@
 //! Chooses the run for a command: a new run, or the unfinished one, possibly with a new target.
 
 pub(crate) mod admission;
-mod blue_green;
-mod chart;
-mod choice;
-mod cure;
+pub(crate) mod choice;
 pub(crate) mod declared;
-mod goal;
+pub(crate) mod goal;
 pub(crate) mod later_commit;
-mod new_run;
+pub(crate) mod new_run;
 pub(crate) mod next;
-pub(crate) mod operator_work;
-mod pause;
-pub(crate) mod pending;
+pub(crate) mod pause;
 pub(crate) mod policy;
-mod refusal;
-mod restart;
-mod roll_forward;
-mod rollback;
-mod rolling;
-mod set_image;
-pub(crate) mod take_over;
-mod target_image;
-mod template;
+pub(crate) mod refusal;
+pub(crate) mod restart;
+pub(crate) mod target_image;
 pub(crate) mod unattended;
-mod unfinished;
 pub(crate) mod work;
 
-pub(crate) use self::{
-    blue_green::has_votes as green_has_votes,
-    new_run::upgrade_subcommand,
-    pause::{refuse_doubtful_spec, refuse_to_unpause},
-    target_image::swap_tag,
-    template::is_fully_ready,
-};
 pub use self::{
     choice::RunChoice,
     goal::{ColourGoal, ColourOptions, Goal},
@@ -41,16 +22,16 @@ pub use self::{
     pause::pause_to_end,
     refusal::Refusal,
 };
-use super::{
-    diagnosis::another_target,
-    facts::{storage_advice, storage_type},
-};
-use crate::model::{
-    advice::{command::Command, next_step::NextStep},
-    config::store::StoreKind,
-    fact::Fact,
-    platform::Platform,
-    run::{intent::DriverChange, record::RunRecord},
+pub(crate) use self::{new_run::upgrade_subcommand, target_image::swap_tag};
+use super::facts::{storage_advice, storage_type};
+use crate::{
+    decide::platform,
+    model::{
+        advice::{command::Command, next_step::NextStep},
+        config::store::StoreKind,
+        fact::Fact,
+        run::intent::DriverChange,
+    },
 };
 
 /// Chooses the run for `goal`, based on the cluster's state.
@@ -107,93 +88,5 @@ pub(crate) fn choose_on_any_storage(
             );
         }
     };
-    if cluster.platform() == Platform::Chart {
-        chart::validate_request(goal, driver_change, stored, beginning)?;
-        return chart::choose_run(goal, stored, beginning);
-    }
-    match declared::stage(cluster, beginning.observed) {
-        Some(_) if driver_change.takes_over() => {
-            let mut run = take_over::record(beginning)?;
-            run.cr_only = driver_change == DriverChange::FromOperatorLater;
-            Ok(choose_under_operator(goal, Some(&run), beginning)?.into_new_run())
-        }
-        Some(_) => match goal {
-            Goal::Colours(ColourGoal::Promote { .. }) if cluster.uses_blue_green() => {
-                Err(take_over::refuse_without_flag(beginning, "upgrade promote"))
-            }
-            Goal::Colours(ColourGoal::Abort) if cluster.uses_blue_green() => {
-                Err(take_over::refuse_without_flag(beginning, "upgrade abort"))
-            }
-            Goal::Colours(ColourGoal::Abort | ColourGoal::Rollback) => Err(
-                take_over::refuse_without_flag(beginning, "upgrade rollback"),
-            ),
-            _ => choose_under_operator(goal, None, beginning),
-        },
-        None => choose_under_operator(goal, stored, beginning),
-    }
-}
-
-/// Applies the goal to an operator cluster and its unfinished run, if there is one.
-fn choose_under_operator(
-    goal: &Goal,
-    stored: Option<&RunRecord>,
-    beginning: &Beginning<'_>,
-) -> Result<RunChoice, Refusal> {
-    let reference = &beginning.cluster.reference;
-    let choice = match (
-        &target_image::with_vendor_suffix(goal, beginning.cluster),
-        stored,
-    ) {
-        (Goal::Colours(goal), _) => blue_green::choose_run(goal, stored, beginning)?,
-        (
-            Goal::To {
-                version: None,
-                image,
-            },
-            _,
-        ) => {
-            let corrected =
-                stored.and_then(|run| another_target::corrected_spec(run, beginning.observed));
-            let declared_image = corrected
-                .as_ref()
-                .and(beginning.cluster.spec.image.as_deref());
-            let version = corrected.map_or_else(|| beginning.declared_version(stored), Ok)?;
-            rolling::choose_run(
-                &version,
-                image.as_deref().or(declared_image),
-                stored,
-                beginning,
-            )?
-            .or_end_pause(beginning)
-        }
-        (
-            Goal::To {
-                version: Some(version),
-                image,
-            },
-            _,
-        ) => rolling::choose_run(version, image.as_deref(), stored, beginning)?,
-        (Goal::SetImage { .. }, _) => {
-            let why = "--set-image applies to Helm chart clusters only";
-            let hint = "Omit the flag. On operator clusters, --to and --image always set the image";
-            return Err(Refusal::usage(why).hint(hint));
-        }
-        (Goal::Restart, None) => {
-            let status = Command::baoctl("status", reference);
-            let status = NextStep::run("To see the operator's progress", status);
-            RunChoice::new_run(restart::new_record(beginning, None, status)?)
-        }
-        (Goal::Restart, Some(run)) => {
-            restart::refuse_during_upgrade(run, reference)?;
-            unfinished::choose_run(DriverChange::None, false, stored, beginning)?
-        }
-        (
-            Goal::Resume {
-                driver_change,
-                end_pause,
-            },
-            _,
-        ) => unfinished::choose_run(*driver_change, *end_pause, stored, beginning)?,
-    };
-    Ok(choice)
+    platform::run_choice::choose_run(goal, driver_change, stored, beginning)
 }

@@ -8,7 +8,7 @@ use super::{
     target_image::{derive_from_current, old_image},
 };
 use crate::{
-    decide::{facts::image_version, operator::at_rest::at_rest_with},
+    decide::facts::{image_version, target_reached::at_rest_with},
     model::{
         advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
@@ -43,14 +43,14 @@ impl Beginning<'_> {
 
     /// The next step that tells the user to change the image in the tool that manages a Helm chart
     /// cluster's template.
-    pub(super) fn step_to_change_image(&self, target: impl std::fmt::Display) -> NextStep {
+    pub(crate) fn step_to_change_image(&self, target: impl std::fmt::Display) -> NextStep {
         NextStep::run(
             format!("{}, then run", self.describe_image_change(target)),
             Command::baoctl("upgrade rolling", &self.cluster.reference),
         )
     }
 
-    pub(super) fn describe_image_change(&self, target: impl std::fmt::Display) -> String {
+    pub(crate) fn describe_image_change(&self, target: impl std::fmt::Display) -> String {
         match self.cluster.template_owner() {
             Some(owner) => {
                 format!("Change the image to {target} in your values for {owner}, and apply them")
@@ -60,7 +60,7 @@ impl Beginning<'_> {
     }
 
     /// The step that upgrades an operator cluster with an image that the user names.
-    pub(super) fn step_to_pass_image(&self, version: &Version) -> NextStep {
+    pub(crate) fn step_to_pass_image(&self, version: &Version) -> NextStep {
         let command = Command::baoctl(upgrade_subcommand(self.cluster), &self.cluster.reference);
         NextStep::run(
             format!("Replace IMAGE with an image that contains {version}, and run"),
@@ -68,7 +68,7 @@ impl Beginning<'_> {
         )
     }
 
-    pub(super) fn current_version(&self) -> Result<Version, Refusal> {
+    pub(crate) fn current_version(&self) -> Result<Version, Refusal> {
         if let Some(current) = self.cluster.current_version.as_deref() {
             return parse_version("status.currentVersion", current);
         }
@@ -85,7 +85,7 @@ impl Beginning<'_> {
     /// Returns the target of a command without `--to`: the unfinished run's target if there is one,
     /// otherwise `spec.version`. The run takes precedence because a change to the spec during a run
     /// must halt the run, not retarget it.
-    pub(super) fn declared_version(&self, stored: Option<&RunRecord>) -> Result<Version, Refusal> {
+    pub(crate) fn declared_version(&self, stored: Option<&RunRecord>) -> Result<Version, Refusal> {
         match stored {
             Some(run) => Ok(run.target.version.clone()),
             None => parse_version("spec.version", &self.cluster.spec.version),
@@ -94,7 +94,7 @@ impl Beginning<'_> {
 
     /// The target image: `given` (`--image`), else the one that the spec declares, else one derived
     /// from the current image. Empty if there is none.
-    pub(super) fn image(&self, given: Option<&str>, from: &Version, version: &Version) -> String {
+    pub(crate) fn image(&self, given: Option<&str>, from: &Version, version: &Version) -> String {
         let image = given.map(ToOwned::to_owned);
         let image = image.or_else(|| declared::pending_image(self.cluster, self.observed, version));
         let image =
@@ -104,7 +104,7 @@ impl Beginning<'_> {
 
     /// The version that the upgrade starts from. Returns `None` if no image is given, and the
     /// cluster is idle and already at the requested version.
-    pub(super) fn starting_version(
+    pub(crate) fn starting_version(
         &self,
         version: &Version,
         image: Option<&str>,
@@ -129,7 +129,7 @@ impl Beginning<'_> {
 
     /// The record of a new run, with the defaults of a rolling upgrade. Callers adapt it for other
     /// kinds of run.
-    pub(super) fn run(&self, from: Version, version: Version, image: String) -> RunRecord {
+    pub(crate) fn run(&self, from: Version, version: Version, image: String) -> RunRecord {
         let Self {
             cluster,
             observed,

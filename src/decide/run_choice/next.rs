@@ -1,27 +1,23 @@
 //! Chooses what a command does next. `upgrade`, its dry run, `preflight` and `status` all ask [`next_work`].
 
 use super::{
-    Beginning, Goal, Refusal, choose_on_any_storage, cure, pause_to_end, pending, require_raft,
-    unattended,
+    Beginning, Goal, Refusal, choose_on_any_storage, pause_to_end, require_raft, unattended,
     work::{Aim, Facts, Purpose, Refused, Run, Work},
 };
-use crate::model::run::intent::DriverChange;
+use crate::{decide::platform, model::run::intent::DriverChange};
 
 pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused> {
     let beginning = &facts.beginning;
-    let cure = cure::choose(aim, facts);
+    let cure = platform::run_choice::choose_cure(aim, facts);
     let sealed = unattended::to_retry(aim.policy, facts);
     if aim.policy.is_unattended() {
         let has_new_attempt = !sealed.is_empty() || matches!(&cure, Ok(Some(run)) if !run.resumed);
         unattended::admit(aim.policy, facts, has_new_attempt)?;
     }
-    let choose = |goal: &Goal| aim.choose(goal, beginning);
+
     let work = match cure? {
         Some(run) => Ok(Work::Run(run)),
-        None if aim.purpose == Purpose::CheckProposal => {
-            pending::select_for_proposal(aim.goal, beginning, choose)
-        }
-        None => pending::select(aim.goal, facts, choose),
+        None => platform::run_choice::choose_work(aim, facts),
     };
     if matches!(aim.purpose, Purpose::Check | Purpose::CheckProposal) {
         return Ok(work?);

@@ -63,7 +63,7 @@ impl Refusal {
 }
 
 /// Refuses a command that does not match the unfinished run's kind: rolling, blue/green or restart.
-pub(super) fn wrong_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
+pub(crate) fn wrong_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     let strategy = if run.kind().changes_membership() {
         "blue/green"
     } else {
@@ -78,7 +78,7 @@ pub(super) fn wrong_strategy(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
 }
 
 /// Refuses a command because another run must finish first.
-pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
+pub(crate) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
     let what = if run.is_restart() {
         format!(", a restart on {},", run.target.version)
     } else {
@@ -89,13 +89,13 @@ pub(super) fn unfinished_run(run: &RunRecord, cluster: &ClusterRef) -> Refusal {
 }
 
 /// Parses a version read from the cluster. `what` names its source for the error.
-pub(super) fn parse_version(what: &str, text: &str) -> Result<Version, Refusal> {
+pub(crate) fn parse_version(what: &str, text: &str) -> Result<Version, Refusal> {
     let parsed = text.parse();
     parsed.map_err(|error| Refusal::new(format!("{what} cannot be read: {error}")))
 }
 
 /// The command that removes the run record.
-pub(super) fn remove_record_command(cluster: &Cluster) -> Command {
+pub(crate) fn remove_record_command(cluster: &Cluster) -> Command {
     let name = &cluster.reference.name;
     let annotate = Command::kubectl(&cluster.reference.namespace, "annotate");
     let command = if cluster.has_run_on_lease() {
@@ -108,7 +108,7 @@ pub(super) fn remove_record_command(cluster: &Cluster) -> Command {
 
 /// Refuses a rollback when no upgrade is unfinished. The restore steps use placeholders, because a
 /// finished upgrade leaves no record of its earlier version or its snapshot.
-pub(super) fn nothing_to_roll_back(
+pub(crate) fn nothing_to_roll_back(
     cluster: &ClusterRef,
     downgrade: restore_path::Downgrade,
 ) -> Refusal {

@@ -10,11 +10,10 @@ use crate::{
     decide::facts::versions::is,
     model::{
         advice::next_step::NextStep,
-        cluster::Cluster,
+        cluster::{Cluster, RollingUpgrade},
         kubernetes::workload::{Pod, Workload},
         names::{ClusterRef, Pool},
         observation::Observation,
-        operator::status::upgrade_status,
         run::record::RunRecord,
         server::node::NodeView,
         version::Version,
@@ -22,7 +21,7 @@ use crate::{
 };
 
 /// Refuses `--restart` while an upgrade is unfinished.
-pub(super) fn refuse_during_upgrade(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refusal> {
+pub(crate) fn refuse_during_upgrade(run: &RunRecord, cluster: &ClusterRef) -> Result<(), Refusal> {
     if run.is_restart() {
         Ok(())
     } else {
@@ -33,7 +32,7 @@ pub(super) fn refuse_during_upgrade(run: &RunRecord, cluster: &ClusterRef) -> Re
 /// Builds the record of a new restart. It must not apply a change that belongs to an upgrade or to the
 /// operator; `if_changed` is the next step to suggest then. If `version` is given, it is used instead of
 /// the version in the status.
-pub(super) fn new_record(
+pub(crate) fn new_record(
     beginning: &Beginning<'_>,
     version: Option<&Version>,
     if_changed: NextStep,
@@ -94,9 +93,7 @@ fn all_pods(observed: &Observation) -> impl Iterator<Item = (&Workload, &Pod)> {
 
 /// Describes the upgrade or rollout that is in progress or unfinished, if there is one.
 fn describe_unfinished_rollout(cluster: &Cluster, observed: &Observation) -> Option<String> {
-    if let Some(upgrade) = upgrade_status(cluster) {
-        let from = &upgrade.from_version;
-        let to = &upgrade.target_version;
+    if let Some(RollingUpgrade { from, to }) = cluster.rolling_upgrade() {
         return Some(format!(
             "the operator's upgrade from {from} to {to} is unfinished"
         ));

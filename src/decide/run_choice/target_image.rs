@@ -1,15 +1,14 @@
 //! Determines a cluster's current image and derives its target image.
 
+use super::goal::{ColourGoal, Goal};
 use crate::model::{
     cluster::Cluster, image::is_reference, observation::Observation, version::Version,
     version_data::VersionData,
 };
 
-use super::goal::{ColourGoal, Goal};
-
 /// If the goal has a version but no image, adds the vendor suffix of the current `spec.version` to
 /// that version. The operator requires `spec.version` to match the image tag.
-pub(super) fn with_vendor_suffix(goal: &Goal, cluster: &Cluster) -> Goal {
+pub(crate) fn with_vendor_suffix(goal: &Goal, cluster: &Cluster) -> Goal {
     let mut goal = goal.clone();
     if let Goal::To {
         version: Some(version),
@@ -28,7 +27,7 @@ pub(super) fn with_vendor_suffix(goal: &Goal, cluster: &Cluster) -> Goal {
 }
 
 /// The image of the first outdated pod, or of the first pod if all match the template.
-pub(super) fn old_image(observed: &Observation) -> Option<String> {
+pub(crate) fn old_image(observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
     voters
         .pods
@@ -42,7 +41,7 @@ pub(super) fn old_image(observed: &Observation) -> Option<String> {
 /// Derives the target image by replacing the version in the current image's tag, keeping its vendor
 /// suffix. Returns `None` if the tag is not the current version, if the image has a digest, or if
 /// the target is not valid in a tag, such as `2.7.2+hsm`.
-pub(super) fn derive_from_current(
+pub(crate) fn derive_from_current(
     cluster: &Cluster,
     observed: &Observation,
     from: &Version,

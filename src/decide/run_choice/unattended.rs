@@ -12,8 +12,10 @@ use super::{
 use crate::{
     decide::{
         diagnosis::another_target,
-        facts::{cure, leadership, members, unseal},
-        operator::{at_rest::asks_for_target, operation_lock::paused_before},
+        facts::{
+            control::paused_before, cure, leadership, members, target_reached::asks_for_target,
+            unseal,
+        },
         safety::irreversible,
     },
     model::{

@@ -2,7 +2,10 @@
 //! confirmation or for the Lease.
 
 use crate::{
-    decide::{Decision, operator::at_rest::is_at_rest, world::World},
+    decide::{
+        Decision,
+        world::{World, is_at_rest},
+    },
     model::{
         cluster::Cluster,
         fact::Fact,

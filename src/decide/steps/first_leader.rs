@@ -35,7 +35,7 @@ pub(crate) fn runs_the_target(run: &RunRecord, pod: &Pod) -> bool {
 
 /// Moves leadership to ordinal 0 while all servers are still old. A step-down cannot choose the
 /// successor, so this may take several attempts.
-pub(super) fn lead_first(world: &World<'_>) -> Option<Decision> {
+pub(crate) fn lead_first(world: &World<'_>) -> Option<Decision> {
     let voters = match &world.observed.voters {
         Fact::Known(voters) => voters,
         Fact::Unknown(why) => return Some(Decision::unseen("the voters", why)),

@@ -1,9 +1,8 @@
 //! The steps of a rolling upgrade or a restart.
 
-pub(super) mod changed_record;
+pub(crate) mod changed_record;
 pub(crate) mod chart_partition;
-pub(crate) mod cr_only;
-pub(super) mod cure;
+pub(crate) mod cure;
 pub(crate) mod failed_servers;
 pub(crate) mod first_leader;
 pub(crate) mod hung_step_down;

@@ -10,12 +10,9 @@ use crate::{
     decide::{
         Decision,
         facts::leadership,
-        operator::{
-            at_rest::is_at_rest,
-            rollout_hold::{against_a_rollout, held},
-        },
+        platform,
         safety::{gates, may_disrupt::out_of_step, quorum, services},
-        world::World,
+        world::{World, is_at_rest},
     },
     model::{
         fact::Fact,
@@ -193,19 +190,22 @@ fn pods(world: &World<'_>, workload: &Workload, kind: Pool) -> Next {
             _ => Next::Done,
         };
     }
-    let decision =
-        if let Some(decision) = replace_without_leader(world, workload, kind, &old).or(in_outage) {
-            decision
-        } else if in_flight.is_empty() {
-            choose(world, workload, kind, &old)
-        } else if let Some(hold) = against_a_rollout(world, workload, kind, &old) {
-            Decision::Act(hold)
-        } else {
-            Decision::Wait {
-                blockers: in_flight,
-            }
-        };
-    Next::Decided(held(world, workload, kind, &old, decision))
+    let decision = if let Some(decision) =
+        replace_without_leader(world, workload, kind, &old).or(in_outage)
+    {
+        decision
+    } else if in_flight.is_empty() {
+        choose(world, workload, kind, &old)
+    } else if let Some(hold) = platform::steps::stop_other_rollout(world, workload, kind, &old) {
+        Decision::Act(hold)
+    } else {
+        Decision::Wait {
+            blockers: in_flight,
+        }
+    };
+    Next::Decided(platform::steps::keep_hold(
+        world, workload, kind, &old, decision,
+    ))
 }
 
 /// Whether the final status was written, so that all that remains is to return control to the

@@ -4,8 +4,11 @@ use std::time::Duration;
 
 use crate::{
     decide::{
-        blue_green, facts::leadership, observed::history::History,
-        operator::operation_lock::is_only_locked, safety::gates, world::World,
+        facts::{control::is_only_locked, leadership},
+        observed::history::History,
+        platform,
+        safety::gates,
+        world::World,
     },
     model::{
         kubernetes::workload::Pod, names::Pool, observation::Observation, run::record::RunRecord,
@@ -36,7 +39,7 @@ pub fn safe_point(
         return false;
     }
     if run.kind().changes_membership() {
-        return !blue_green::is_changing_over(run, observed);
+        return !platform::steps::is_changing_over(run, observed);
     }
     let Some(voters) = observed.voters.known() else {
         return true;
@@ -110,11 +113,13 @@ fn waits_for_keys(pod: &Pod, observed: &Observation) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::example::Example;
-    use crate::model::{
-        fact::Fact,
-        run::{action::Action, intent::Order},
-        server::node::UnsealKeys,
+    use crate::{
+        decide::example::Example,
+        model::{
+            fact::Fact,
+            run::{action::Action, intent::Order},
+            server::node::UnsealKeys,
+        },
     };
 
     fn safe(world: &Example, one_way: bool) -> bool {

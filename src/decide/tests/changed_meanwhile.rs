@@ -5,8 +5,8 @@ use crate::{
     decide::{
         Decision,
         example::Example,
+        facts::control::{is_driven_by, is_under_way},
         observed::history::History,
-        operator::operation_lock::{is_driven_by, is_under_way},
         run_choice::{Goal, RunChoice},
     },
     model::{

@@ -3,7 +3,7 @@
 
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, steps::cr_only::refused},
+    decide::{Decision, example::Example, operator::partition::cr_only::refused},
     model::{
         fact::Fact,
         operation_lock::OperationLock,

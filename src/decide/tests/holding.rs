@@ -8,7 +8,7 @@ use crate::{
     decide::{
         Decision,
         example::Example,
-        operator::{rollout_hold, safe_to_unpause},
+        operator::partition::{rollout_hold, safe_to_unpause},
     },
     model::{
         fact::Fact,

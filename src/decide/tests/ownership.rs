@@ -7,7 +7,7 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image, start},
-        operator::operation_lock::is_under_way,
+        facts::control::is_under_way,
         strategy,
         world::World,
     },

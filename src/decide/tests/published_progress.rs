@@ -7,7 +7,7 @@ use crate::{
     decide::{
         Decision,
         example::{Example, image},
-        operator::published_progress::{awaits_publication, progress, publish},
+        operator::partition::published_progress::{awaits_publication, progress, publish},
     },
     model::{
         fact::Fact,

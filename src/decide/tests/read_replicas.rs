@@ -8,7 +8,7 @@ use crate::{
         Decision,
         example::{Example, image},
         example_parts::blue_green_run,
-        operator::safe_to_unpause::before_leaving,
+        operator::partition::safe_to_unpause::before_leaving,
         steps::statefulset_step,
         strategy::safe_point::safe_point,
     },

@@ -280,7 +280,7 @@ fn a_single_replica_is_replaced_without_a_step_down() {
 /// Otherwise it would loop, acquiring the lock that it has just released.
 #[test]
 fn a_run_is_in_progress_only_if_the_cluster_has_its_pause_lock_and_record() {
-    use crate::decide::operator::operation_lock::is_under_way;
+    use crate::decide::facts::control::is_under_way;
     let mut world = Example::under_way("2.6.2", Order::LeaderLast);
     let run = world.run.clone();
     assert!(is_under_way(&run, world.cluster()));

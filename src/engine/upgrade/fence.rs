@@ -7,7 +7,7 @@ use futures::future::{Either, select};
 
 use super::reconcile::Engine;
 use crate::{
-    decide::operator::operation_lock,
+    decide::operator::pinned_target::lock_held,
     engine::{Bao, Kube, lease::Ownership, lease_state::Fence, stop::as_long_as},
     model::{
         cluster::Cluster,
@@ -109,7 +109,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             )),
             Fact::Known(Some(_)) => match cluster.lock() {
                 Some(lock) if lock.holder != self.run.holder() => {
-                    taken(operation_lock::lock_held(lock, &self.run, &cluster))
+                    taken(lock_held(lock, &self.run, &cluster))
                 }
                 _ => Claim::Ours(Box::new(cluster)),
             },

@@ -5,8 +5,8 @@
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        facts::versions::is_one_way,
-        operator::{operation_lock::is_held_by, safe_to_unpause},
+        facts::{control::is_held_by, versions::is_one_way},
+        platform,
         steps::chart_partition,
     },
     engine::{Bao, Kube, lease::Ownership},
@@ -40,7 +40,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 .is_some_and(|cluster| is_held_by(&self.run, cluster));
             let world = self.world(run_state, &fresh);
             let mut hold = if ours {
-                safe_to_unpause::before_leaving(&world)
+                platform::steps::hold_before_leaving(&world)
             } else {
                 None
             };

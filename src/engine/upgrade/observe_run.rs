@@ -5,8 +5,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        facts::limits::STEP_DOWN_IS_SLOW,
-        operator::operation_lock,
+        facts::{control::is_under_way, limits::STEP_DOWN_IS_SLOW},
         safety::cluster_health::{cluster_health, is_seen},
     },
     engine::{
@@ -86,7 +85,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             run_state.last_seen = Some((observed.at, health));
         }
         if let Some(cluster) = observed.cluster.known() {
-            run_state.history.begun |= operation_lock::is_under_way(&self.run, cluster);
+            run_state.history.begun |= is_under_way(&self.run, cluster);
         }
         self.operator_quiet(run_state, &observed).await;
         let mut events =

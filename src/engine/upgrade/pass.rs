@@ -8,9 +8,9 @@ use super::{outcome::End, reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
         Decision,
-        facts::versions::is_one_way,
+        facts::{control::is_only_locked, versions::is_one_way},
         observed::voters_from_logs::learn,
-        operator::{operation_lock::is_only_locked, shown_phase},
+        platform,
         safety::{irreversible, leader_candidates},
         steps::{hung_step_down, no_old_leader},
         strategy,
@@ -95,7 +95,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 safe: false,
             });
         }
-        if shown_phase::may_precede(&decision, &self.world(run_state, &observed))
+        if platform::steps::may_show_phase_first(&decision, &self.world(run_state, &observed))
             && Box::pin(self.show_phase(
                 run_state,
                 ownership,

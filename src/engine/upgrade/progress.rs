@@ -5,8 +5,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        facts::limits::STEP_DOWN_IS_SLOW,
-        operator::{operation_lock, published_progress, rollout_hold},
+        facts::limits::STEP_DOWN_IS_SLOW, operator::idle::unquiet, platform,
         steps::statefulset_step,
     },
     engine::{Bao, Kube},
@@ -33,7 +32,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let quiet = {
             let world = self.world(run_state, observed);
             // A takeover may take the operator's lock only until the operator counts as quiet.
-            !cluster.is_locked_for_upgrade() && operation_lock::unquiet(&world, cluster).is_none()
+            !cluster.is_locked_for_upgrade() && unquiet(&world, cluster).is_none()
         };
         if quiet {
             run_state.history.operator_quiet = true;
@@ -51,7 +50,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let world = self.world(run_state, observed);
         let mut done = statefulset_step::done(&world);
         for pod in observed.voters.known().into_iter().flat_map(|it| &it.pods) {
-            if published_progress::awaits_publication(&world, pod.ordinal) {
+            if platform::steps::awaits_publication(&world, pod.ordinal) {
                 done.remove(&pod.pod.name);
             }
         }
@@ -217,14 +216,10 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     ) {
         let told = run_state.old_again.clone();
         let world = self.world(run_state, observed);
-        let found = observed.workloads().find_map(|workload| {
-            // A restart replaces its own pods in any case, and its plan shows their changes.
-            let mut pods =
-                rollout_hold::old_again(&world, workload).filter(|it| !self.run.restarts(&it.pod));
-            (self.run.kind().replaces_pods() && told.as_ref() != Some(&workload.update_revision))
-                .then(|| pods.next())
-                .flatten()
-                .map(|_| workload)
+        let found = observed.workloads().find(|it| {
+            self.run.kind().replaces_pods()
+                && told.as_ref() != Some(&it.update_revision)
+                && platform::steps::replaces_pod_again(&world, it)
         });
         let Some(workload) = found else { return };
         let message = format!(

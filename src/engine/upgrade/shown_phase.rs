@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
-    decide::{facts::limits::STILL_ACKNOWLEDGED, operator::shown_phase, steps::statefulset_step},
+    decide::{facts::limits::STILL_ACKNOWLEDGED, platform, steps::statefulset_step},
     engine::{Bao, Kube, lease::Ownership},
     model::{observation::Observation, operator::status::UpgradingReason},
     ports::{Clock, Freshness, within},
@@ -33,7 +33,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         observed: &Observation,
         reason: UpgradingReason,
     ) -> bool {
-        let message = shown_phase::missing(&self.world(run_state, observed), reason);
+        let message = platform::steps::find_missing_phase(&self.world(run_state, observed), reason);
         let clock = self.ports.clock;
         let writes = &mut run_state.phase_writes;
         let Some((message, cluster)) = message.zip(observed.cluster.known()) else {
@@ -73,17 +73,19 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         for _ in 0..CORRECTIONS {
             run_state.phase_writes.not_before = Duration::ZERO;
             let world = self.world(run_state, &observed);
-            let has_written =
-                match shown_phase::last_progress(&world, &statefulset_step::done(&world)) {
-                    Some(action) => self
-                        .act(run_state, ownership, action, &observed)
+            let has_written = match platform::steps::publish_last_progress(
+                &world,
+                &statefulset_step::done(&world),
+            ) {
+                Some(action) => self
+                    .act(run_state, ownership, action, &observed)
+                    .await
+                    .is_ok(),
+                None => {
+                    self.show_phase(run_state, ownership, &observed, UpgradingReason::Paused)
                         .await
-                        .is_ok(),
-                    None => {
-                        self.show_phase(run_state, ownership, &observed, UpgradingReason::Paused)
-                            .await
-                    }
-                };
+                }
+            };
             if !has_written {
                 return;
             }

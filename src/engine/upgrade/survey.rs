@@ -9,10 +9,8 @@ use super::{execute::Act, last_snapshot};
 use crate::{
     decide::{
         facts::{cluster_ids, downtime},
-        planning::{
-            permissions::{Access, permissions, to_hold_rollout},
-            planned_writes,
-        },
+        planning::permissions::{Access, permissions, to_hold_rollout},
+        platform,
     },
     engine::{Kube, Ports, blue_green, emit::Events, observe::observe, stop::Stop},
     model::{
@@ -426,7 +424,7 @@ async fn dry_runs<K: Kube, B: BaoNodes, C: Clock>(
             .and_then(|cluster| cluster.pause_requested.as_ref()),
     };
     join_all(
-        planned_writes::writes(run, observed)
+        platform::plan::list_writes(run, observed)
             .into_iter()
             .map(|action| {
                 let act = &act;

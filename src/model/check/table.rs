@@ -10,7 +10,7 @@ use super::{
         UserSteps, WaitIfFailed, WaitIfUnknown,
     },
     Need::{BlueGreenReads, EveryServer, Leader, Login, Standbys, Voters, Writes},
-    Scope::{BlueGreen, Chart, Operator},
+    Scope::{BlueGreen, Chart, Operator, Partition},
     Waivable::{Never, OnlyWithRaft, UnlessIrreversible, UnlessNewerHasLed, UnlessUnknownOnResume},
     When::{Always, Template, Unhealthy},
     checks,
@@ -71,31 +71,31 @@ checks! {
     ClusterExists "cluster.exists" OfCluster(cluster::exists),
         check("the cluster exists and is not being deleted")
         .when(Unhealthy);
-    ClusterInitialized "cluster.initialized" OfOperator(cluster::initialized),
+    ClusterInitialized "cluster.initialized" OfOperator(resource::initialized),
         check("the cluster is initialized")
         .only(Operator).when(Unhealthy);
-    ClusterProfileSet "cluster.profile-set" OfOperator(cluster::profile_set),
+    ClusterProfileSet "cluster.profile-set" OfOperator(resource::profile_set),
         check("spec.profile is set")
         .only(Operator).when(Unhealthy);
-    ClusterStrategy "cluster.strategy" OfOperator(cluster::strategy),
+    ClusterStrategy "cluster.strategy" OfOperator(resource::strategy),
         check("spec.upgrade.strategy matches the requested upgrade")
         .only(Operator).when(Unhealthy);
-    ClusterOperationLock "cluster.operation-lock" OfCluster(cluster::operation_lock),
+    ClusterOperationLock "cluster.operation-lock" OfCluster(resource::operation_lock),
         check("no other operation holds the operation lock")
         .only(Operator).when(Unhealthy);
-    ClusterUnfinishedUpgrade "cluster.unfinished-upgrade" OfCluster(cluster::unfinished),
+    ClusterUnfinishedUpgrade "cluster.unfinished-upgrade" OfCluster(resource::unfinished),
         check("no other upgrade is unfinished")
         .only(Operator).when(Unhealthy);
-    ClusterBreakGlass "cluster.break-glass" OfOperator(cluster::break_glass),
+    ClusterBreakGlass "cluster.break-glass" OfOperator(resource::break_glass),
         check("the operator is not in break-glass mode")
         .only(Operator).when(Unhealthy);
     ClusterPausedBy "cluster.paused-by" OfCluster(cluster::paused_by),
         check("no other user requested a pause, or you passed --end-pause")
         .when(Unhealthy).waivable(Never);
-    ClusterNotPausedByOther "cluster.not-paused-by-other" OfCluster(cluster::not_paused_by_other),
+    ClusterNotPausedByOther "cluster.not-paused-by-other" OfCluster(resource::not_paused_by_other),
         check("spec.paused was not set outside baoctl")
         .only(Operator).when(Unhealthy);
-    ClusterGitopsOwner "cluster.gitops-owner" OfOperator(cluster::gitops_owner),
+    ClusterGitopsOwner "cluster.gitops-owner" OfOperator(resource::gitops_owner),
         check("no GitOps tool owns spec.version")
         .only(Operator).when(Unhealthy);
     ClusterLease "cluster.lease" Any(cluster::lease),
@@ -110,28 +110,28 @@ checks! {
     ClusterPolicies "cluster.policies" OfOperator(ownership_marks::policies),
         check("the operator's OpenBao policies are reconciled")
         .only(Operator).when(Unhealthy);
-    ClusterMigration "cluster.migration" OfOperator(operator::no_migration),
+    ClusterMigration "cluster.migration" OfOperator(release::no_migration),
         check("the cluster is not migrating between API groups")
         .only(Operator).when(Unhealthy).waivable(Never);
 
-    OperatorRelease "operator.release" OfOperator(operator::release),
+    OperatorRelease "operator.release" OfOperator(release::release),
         check("baoctl is tested beside the operator's minor version")
         .only(Operator);
-    OperatorReconciled "operator.reconciled" Any(operator::reconciled),
+    OperatorReconciled "operator.reconciled" Any(release::reconciled),
         check("the operator reports no error that would outlast the run")
         .only(Operator);
-    OperatorTemplate "operator.template" OfCluster(operator::template),
+    OperatorTemplate "operator.template" OfCluster(template::template),
         check("the operator starts no rollout of its own after the run")
-        .only(Operator);
-    ImageVerification "image.verification" OfCluster(operator::verification),
+        .only(Partition);
+    ImageVerification "image.verification" OfCluster(template::verification),
         check("the image is verified, if the cluster requires that")
-        .only(Operator);
-    ImagePinned "image.pinned" OfCluster(operator::pinned),
+        .only(Partition);
+    ImagePinned "image.pinned" OfCluster(template::pinned),
         check("the image has a digest, if the cluster verifies images")
-        .only(Operator);
+        .only(Partition);
     ImageJobs "image.jobs" OfOperator(job_images::check),
         check("the images of the hook and the step-down Job are verified, if the cluster requires that")
-        .only(Operator);
+        .only(Partition);
     OperatorSpec "operator.spec" Any(pending_spec::check),
         check("the spec has no other change that the operator applies after the run")
         .only(Operator);
@@ -172,7 +172,7 @@ checks! {
     WorkloadReplicasReady "workload.replicas-ready" OfVoters(workload::replicas_ready),
         check("all pods are Ready")
         .when(Always).needs(&[Voters]).excused_by(&[StartingPod, Cure, Correction, FormerMember]);
-    WorkloadRevisionsClean "workload.revisions-clean" OfVoters(workload::revisions_clean),
+    WorkloadRevisionsClean "workload.revisions-clean" OfVoters(rollout::revisions_clean),
         check("all pods run the current revision of the template")
         .only(Operator).needs(&[Voters]);
     WorkloadTerminationGrace "workload.termination-grace" OfVoters(workload::grace),
@@ -297,7 +297,7 @@ checks! {
     BackupSnapshot "backup.snapshot" Any(backup::snapshot),
         check("a snapshot will be taken if one is required")
         .excused_by(&[OtherStorage]).waivable(Never);
-    BackupRecent "backup.recent" OfOperator(backup::recent),
+    BackupRecent "backup.recent" OfOperator(last_backup::recent),
         check("the operator's last backup is recent")
         .only(Operator);
     BackupSpace "backup.space" Any(backup::space),

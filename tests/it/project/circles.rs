@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::project::layering::sources;
+use crate::project::layering::{SELECTORS, sources};
 
 /// A module path without `crate`.
 type Path = Vec<String>;
@@ -62,15 +62,27 @@ fn the_cycle_checker_finds_a_cycle_and_resolves_relative_imports() {
     );
 }
 
-/// What the product code of each module imports.
-fn imports() -> BTreeMap<Path, Vec<Path>> {
+/// The path and the code of each source file, without tests.
+pub(super) fn product_code() -> impl Iterator<Item = (String, String)> {
     let is_test = |file: &str| ["tests", "example"].iter().any(|it| file.contains(it));
     let sources = sources().into_iter();
-    let sources = sources.filter(|(_, file, _)| !is_test(file));
-    sources
-        .map(|(_, file, code)| {
-            let code = code.split("\nmod tests {").next().unwrap_or_default();
-            (module(&file), paths(&file, code))
+    let sources = sources.filter(move |(_, file, _)| !is_test(file));
+    sources.map(|(_, file, code)| {
+        let code = code.split("\nmod tests {").next().unwrap_or_default();
+        (file, code.to_owned())
+    })
+}
+
+/// What the product code of each module imports. A selector calls rules that are built on the shared ones, as
+/// a trait calls its implementations, so its imports close no cycle.
+fn imports() -> BTreeMap<Path, Vec<Path>> {
+    product_code()
+        .map(|(file, code)| {
+            let mut paths = paths(&file, &code);
+            if SELECTORS.iter().any(|it| file.starts_with(it)) {
+                paths.retain(|path| path.starts_with(&module(&file)[..2]));
+            }
+            (module(&file), paths)
         })
         .collect()
 }
@@ -85,7 +97,7 @@ fn parents(module: &[String]) -> impl Iterator<Item = &[String]> {
 }
 
 /// The absolute paths in the `use` statements and after `crate::`.
-fn paths(file: &str, code: &str) -> Vec<Path> {
+pub(super) fn paths(file: &str, code: &str) -> Vec<Path> {
     let own = module(file);
     let mut written = use_statements(code);
     for (at, _) in code.match_indices("crate::") {

@@ -6,6 +6,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use crate::project::circles;
+
 /// Which layers a layer may import. `None`: any.
 const ALLOWED_IMPORTS: &[(&str, Option<&[&str]>)] = &[
     ("lib", Some(&[])),
@@ -97,6 +99,92 @@ fn external_crates_and_the_system_clock_are_used_only_in_allowed_layers() {
         }
     }
     assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+}
+
+/// The files of `decide` that select a platform's rules. Only they may import those.
+pub(crate) const SELECTORS: &[&str] = &["src/decide/platform/", "src/decide/preflight/evaluate.rs"];
+
+/// The rules of one platform or protocol, and the folders that may import them besides the selectors.
+const PLATFORM_RULES: &[(&str, &[&str])] = &[
+    ("decide::chart", &["src/decide/chart/"]),
+    (
+        "decide::operator",
+        &["src/decide/operator/", "src/engine/", "src/commands/"],
+    ),
+    (
+        "decide::operator::partition",
+        &["src/decide/operator/partition/"],
+    ),
+];
+
+/// The types of one platform, and the calls that return them.
+const PLATFORM_TYPES: &[&str] = &[
+    "model::operator",
+    "model::chart::Chart",
+    "model::cluster::Manager",
+    "model::platform::Platform",
+    "model::run::run_kind::RunKind",
+    "model::run::run_kind::ChartRun",
+    "model::run::run_kind::PartitionRun",
+];
+const PLATFORM_CALLS: &[&str] = &[".operator()", ".chart()", ".platform()", ".manager"];
+
+/// What a file uses of a platform, although it may not.
+fn find_platform_uses(file: &str, code: &str) -> Vec<&'static str> {
+    let is_in = |folders: &[&str]| folders.iter().any(|it| file.starts_with(it));
+    if is_in(SELECTORS) {
+        return Vec::new();
+    }
+    let paths = circles::paths(file, code);
+    let is_imported = |name: &&str| {
+        let name: Vec<String> = name.split("::").map(str::to_owned).collect();
+        paths.iter().any(|path| path.starts_with(&name))
+    };
+    let forbidden = PLATFORM_RULES.iter().filter(|(_, users)| !is_in(users));
+    let mut found: Vec<&str> = forbidden.map(|it| it.0).filter(is_imported).collect();
+    if is_in(&["src/decide/"]) && !is_in(&["src/decide/chart/", "src/decide/operator/"]) {
+        found.extend(PLATFORM_TYPES.iter().copied().filter(is_imported));
+        found.extend(PLATFORM_CALLS.iter().filter(|it| code.contains(**it)));
+    }
+    found
+}
+
+#[test]
+fn shared_rules_reach_a_platform_only_through_the_selectors() {
+    let mut wrong = Vec::new();
+    for (file, code) in circles::product_code() {
+        for name in find_platform_uses(&file, &code) {
+            wrong.push(format!("{file}: uses {name}"));
+        }
+    }
+    assert!(wrong.is_empty(), "\n{}", wrong.join("\n"));
+}
+
+#[test]
+fn the_use_of_a_platform_is_found_only_where_it_is_forbidden() {
+    let code = "use crate::{decide::operator::partition::steps, model::operator::status};\nfn f() \
+                { c.chart() }";
+    assert_eq!(
+        find_platform_uses("src/decide/safety/x.rs", code),
+        [
+            "decide::operator",
+            "decide::operator::partition",
+            "model::operator",
+            ".chart()"
+        ]
+    );
+    for file in ["src/decide/operator/x.rs", "src/engine/x.rs"] {
+        assert_eq!(
+            find_platform_uses(file, code),
+            ["decide::operator::partition"]
+        );
+    }
+    for file in [
+        "src/decide/platform/x.rs",
+        "src/decide/operator/partition/x.rs",
+    ] {
+        assert!(find_platform_uses(file, code).is_empty());
+    }
 }
 
 /// Port methods that need no deadline, because they have their own or nothing blocks on them.

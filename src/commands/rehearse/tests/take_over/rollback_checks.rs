@@ -10,9 +10,9 @@ use crate::{
         blue_green::on_a_thread,
         cluster::{DONE, REFUSED},
     },
-    decide::planning::{
-        permissions::{Access, permissions},
-        planned_writes::writes,
+    decide::{
+        planning::permissions::{Access, permissions},
+        platform::plan::list_writes,
     },
     model::run::action::Action,
     sim::kubernetes::Kind,
@@ -71,7 +71,7 @@ fn an_abort_does_not_require_permission_to_create_statefulsets() {
         let resource = cluster.discovered();
         for is_abort in [false, true] {
             example.run.abandoned = is_abort.then(|| NEW.parse().expect("a version"));
-            let dry_runs = writes(&example.run, &example.observed);
+            let dry_runs = list_writes(&example.run, &example.observed);
             let creates = |it: &Action| matches!(it, Action::CreateStatefulSet { .. });
             assert_eq!(dry_runs.iter().any(creates), !is_abort);
             let mut needed = permissions(

@@ -3,11 +3,23 @@
 use std::time::Duration;
 
 use super::{
-    Decision, blue_green,
+    Decision,
     facts::{leadership, pod_failure},
+    operator::partition::blue_green,
     world::World,
 };
-use crate::{bugs::{self, Bug}, model::{kubernetes::workload::{UpdateStrategy, Workload}, names::{PodRef, Pool}, run::{action::{Action, ReleaseBy}, blocker::Blocker, halt::{Halt, HaltReason}}}};
+use crate::{
+    bugs::{self, Bug},
+    model::{
+        kubernetes::workload::{UpdateStrategy, Workload},
+        names::{PodRef, Pool},
+        run::{
+            action::{Action, ReleaseBy},
+            blocker::Blocker,
+            halt::{Halt, HaltReason},
+        },
+    },
+};
 
 /// The operator's step-down timeout, which it counts from the start of the upgrade.
 const STEP_DOWN: Duration = Duration::from_secs(60);
