@@ -7,7 +7,7 @@ use super::{
     access,
     adapter::Kube,
     layout::RunStore,
-    operator::{status, status_field_owners::Plane, status_writes::PhaseWrite},
+    operator::partition::{status, status_field_owners::Plane, status_writes::PhaseWrite},
     run_record::RunWrite,
 };
 use crate::{

@@ -10,7 +10,7 @@ use k8s_openapi::api::{
 use kube::{ResourceExt, api::ListParams};
 use serde_json::{Value, json};
 
-use super::{account::executor_image, job_spec};
+use super::{account::executor_image, partition::job_spec};
 use crate::{
     k8s::{
         adapter::Kube,

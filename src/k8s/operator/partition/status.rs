@@ -9,8 +9,8 @@ use jiff::Timestamp;
 use kube::core::DynamicObject;
 use serde_json::{Map, Value, json};
 
-use super::schema::Schema;
 use crate::{
+    k8s::operator::schema::Schema,
     model::{operator::status::UpgradingReason, run::halt::Halt, version::Version},
     ports::Progress,
 };

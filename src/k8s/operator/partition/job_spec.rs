@@ -20,9 +20,9 @@ use crate::{
 const ACTION: &str = "rolling-stepdown-leader";
 /// The maximum length of the readable part of the Job's name.
 const READABLE: usize = 52;
-pub(super) const CONTAINER: &str = "upgrade-executor";
+pub(in crate::k8s::operator) const CONTAINER: &str = "upgrade-executor";
 /// How long baoctl waits for the Job, which normally takes 3 s.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(90);
+pub(in crate::k8s::operator) const TIMEOUT: Duration = Duration::from_secs(90);
 /// When Kubernetes ends the Job, so that it cannot move leadership long after baoctl was killed.
 /// This deletes the pod and its log, so it comes after `TIMEOUT`.
 const DEADLINE: Duration = Duration::from_secs(100);
@@ -97,7 +97,7 @@ fn from_and_to(cluster: &Cluster, leader: &PodName) -> Vec<Revision> {
 }
 
 /// Builds the Job that steps `leader` down.
-pub(super) fn job(
+pub(in crate::k8s::operator) fn job(
     cluster: &Cluster,
     pod: &JobPod,
     leader: &PodName,

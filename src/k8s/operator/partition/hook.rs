@@ -4,16 +4,17 @@ use k8s_openapi::api::batch::v1::Job;
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
-use super::{
-    job_pod::{self, JobPod},
-    jobs::{self, JobOutcome, outcome},
-    locked_objects::LockedObject,
-};
+use super::{job_pod, job_pod::JobPod};
 use crate::{
     k8s::{
         adapter::Kube,
         client::{errors::clean, fields::LONGEST, wire},
         names::{self, MAINTENANCE},
+        operator::{
+            jobs,
+            jobs::{JobOutcome, outcome},
+            locked_objects::LockedObject,
+        },
     },
     model::{
         blue_green::{

@@ -5,12 +5,12 @@ use k8s_openapi::api::rbac::v1::{PolicyRule, Role};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
-use super::locked_objects::LockedObject;
 use crate::{
     k8s::{
         adapter::Kube,
         client::wire::{self, Patch},
         names::{MAINTENANCE, is_name},
+        operator::locked_objects::LockedObject,
         workload::statefulsets::belongs,
     },
     model::{blue_green::server_role::ServerRole, cluster::Cluster, names::PodName},
@@ -18,7 +18,7 @@ use crate::{
 };
 
 impl<C: Clock + 'static> Kube<C> {
-    pub(super) async fn read_server_role(
+    pub(in crate::k8s::operator) async fn read_server_role(
         &self,
         cluster: &Cluster,
     ) -> Result<Option<ServerRole>, PortError> {
@@ -33,7 +33,7 @@ impl<C: Clock + 'static> Kube<C> {
         }))
     }
 
-    pub(super) async fn extend_server_role(
+    pub(in crate::k8s::operator) async fn extend_server_role(
         &self,
         cluster: &Cluster,
         pods: &[PodName],

@@ -14,15 +14,18 @@ use crate::{
 const OPENSHIFT_CONSTRAINT: &str = "openshift.io/scc";
 
 /// The settings that a cluster's Jobs share.
-pub(super) struct JobPod {
+pub(in crate::k8s::operator) struct JobPod {
     /// The spec of the OpenBaoCluster.
-    pub(super) spec: Value,
+    pub(in crate::k8s::operator) spec: Value,
     /// Whether the platform assigns user IDs, and rejects a pod that chooses its own.
     assigns_users: bool,
 }
 
 impl<C: Clock + 'static> Kube<C> {
-    pub(super) async fn read_job_pod(&self, cluster: &Cluster) -> Result<JobPod, PortError> {
+    pub(in crate::k8s::operator) async fn read_job_pod(
+        &self,
+        cluster: &Cluster,
+    ) -> Result<JobPod, PortError> {
         let spec = self.object_of(cluster).await?.data["spec"].clone();
         let pods = self.pods(Freshness::Watched).await?;
         let assigns_users = pods
@@ -38,7 +41,7 @@ impl<C: Clock + 'static> Kube<C> {
 impl JobPod {
     /// Adds this pod template to `job`, and gives both the labels of `component`. The cluster's
     /// NetworkPolicy admits only pods with those labels.
-    pub(super) fn add_to(
+    pub(in crate::k8s::operator) fn add_to(
         &self,
         job: &mut Value,
         cluster: &Cluster,
@@ -89,7 +92,7 @@ impl JobPod {
 
 /// Gives the container of a Job a read-only root file system, and the resources without which a quota
 /// rejects its pod.
-pub(super) fn confine(job: &mut Value) {
+pub(in crate::k8s::operator) fn confine(job: &mut Value) {
     let container = &mut job["spec"]["template"]["spec"]["containers"][0];
     container["securityContext"]["readOnlyRootFilesystem"] = json!(true);
     container["resources"] = json!({
