@@ -1,28 +1,12 @@
 //! The simulated operator: its controllers, and what triggers them (`docs/facts/operator.md` P23).
 
-mod blue_green;
-mod blue_green_sets;
-mod catch_up;
 mod client;
 mod conditions;
-mod entry;
-mod executor;
-mod jobs;
-mod limits;
-mod pass;
-mod pending;
-mod phases;
+pub(super) mod partition;
 mod queue;
 mod refusal;
 pub(in crate::sim) mod rendering;
-mod retry_reset;
-mod rolling;
 mod status;
-mod step;
-mod stuck;
-mod template_guard;
-mod voter_rollout;
-pub(in crate::sim) mod voters;
 mod workload;
 
 #[cfg(test)]
@@ -30,19 +14,18 @@ mod tests;
 
 use serde_json::Value;
 
+use self::{
+    client::{Client, Told},
+    partition::rolling::Rolling,
+    status::Status,
+    workload::Workload,
+};
 use super::{
     kubernetes::{Key, Kubernetes},
     rng::SimRng,
     scenario::Shape,
     servers::Servers,
     sim_time::SimTime,
-};
-
-use self::{
-    client::{Client, Told},
-    rolling::Rolling,
-    status::Status,
-    workload::Workload,
 };
 
 /// The simulated operator, which manages one cluster.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::voters::TEMPLATE;
+use super::partition::voters::TEMPLATE;
 use crate::{
     model::version::Version,
     sim::{

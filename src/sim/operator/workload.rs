@@ -6,13 +6,11 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::{
-    blue_green_sets,
     client::{Client, Manner, Refused},
-    entry::SOON,
-    limits,
+    partition::{blue_green_sets, entry::SOON, limits, template_guard, voter_rollout},
     queue::Queue,
-    rendering::{self, CLUSTER_GENERATION},
-    template_guard, voter_rollout,
+    rendering,
+    rendering::CLUSTER_GENERATION,
 };
 use crate::sim::{
     kubernetes::{Key, Kind, status_field_owners},

@@ -5,14 +5,13 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    client::{Client, Refused},
-    entry::SOON,
-    pass::Pass,
-    rendering,
-};
+use super::{entry::SOON, pass::Pass};
 use crate::sim::{
     manifests::rendered_colour,
+    operator::{
+        client::{Client, Refused},
+        rendering,
+    },
     scenario::Shape,
     servers::{Servers, Truth},
     strategy::revision,
@@ -31,7 +30,7 @@ struct Step<'a, 'c> {
 }
 
 /// Takes the next step of the current phase.
-pub(super) fn advance(
+pub(in crate::sim::operator) fn advance(
     client: &mut Client<'_>,
     shape: &Shape,
     servers: &mut Servers,

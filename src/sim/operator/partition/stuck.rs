@@ -3,15 +3,14 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{
-    Operator,
-    client::{Client, Manner},
-    conditions,
-    executor::Executor,
-    workload,
-};
+use super::executor::Executor;
 use crate::sim::{
     kubernetes::{Kubernetes, status_field_owners},
+    operator::{
+        Operator,
+        client::{Client, Manner},
+        conditions, workload,
+    },
     sim_time::SimTime,
 };
 

@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use crate::sim::kubernetes::{Kubernetes, pinned};
-
-use super::{Operator, rendering::CONFIG_HASH, workload};
+use crate::sim::{
+    kubernetes::{Kubernetes, pinned},
+    operator::{Operator, rendering::CONFIG_HASH, workload},
+};
 
 impl Operator {
     /// Whether the operator rolls out every pod template that it renders, now or later.

@@ -3,16 +3,19 @@
 
 use serde_json::{Value, json};
 
-use crate::sim::{kubernetes::PodTruth, servers::Servers};
-
 use super::{
-    catch_up::{self, Subject},
-    client::{Client, Refused},
+    catch_up,
+    catch_up::Subject,
     voters::{MANAGER, RETRY_HOLD, RETRY_RESET, Voters, partitioned},
+};
+use crate::sim::{
+    kubernetes::PodTruth,
+    operator::client::{Client, Refused},
+    servers::Servers,
 };
 
 /// Takes the next step, and returns whether every voter is ready for the retry.
-pub(super) fn advance(
+pub(in crate::sim::operator) fn advance(
     client: &mut Client<'_>,
     servers: &mut Servers,
     request: &str,

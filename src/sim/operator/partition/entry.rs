@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use serde_json::{Map, json};
 
-use super::{
-    client::{Client, Manner},
-    limits,
-    pass::Pass,
-};
+use super::{limits, pass::Pass};
 use crate::{
     model::version::Version,
     sim::{
-        kubernetes::status_field_owners, manifests::CLUSTER_UID, scenario::Shape, servers::Servers,
+        kubernetes::status_field_owners,
+        manifests::CLUSTER_UID,
+        operator::client::{Client, Manner},
+        scenario::Shape,
+        servers::Servers,
         sim_time::SimTime,
     },
 };
@@ -22,15 +22,15 @@ use crate::{
 const HOLDER: &str = "openbaocluster/upgrade";
 
 /// The operator's short requeue interval (P23).
-pub(super) const SOON: Duration = Duration::from_secs(5);
+pub(in crate::sim::operator) const SOON: Duration = Duration::from_secs(5);
 
 /// Whether the operator holds the operation lock.
-pub(super) fn holds_lock(pass: &Pass) -> bool {
+pub(in crate::sim::operator) fn holds_lock(pass: &Pass) -> bool {
     pass.text("operationLock/holder") == Some(HOLDER)
 }
 
 /// The holder of the operation lock, unless it is the operator's upgrade manager.
-pub(super) fn foreign_holder(pass: &Pass) -> Option<&str> {
+pub(in crate::sim::operator) fn foreign_holder(pass: &Pass) -> Option<&str> {
     let holder = pass.text("operationLock/holder");
     holder.filter(|holder| *holder != HOLDER)
 }
@@ -38,7 +38,7 @@ pub(super) fn foreign_holder(pass: &Pass) -> Option<&str> {
 /// Takes the operation lock and checks the preconditions. The error is the reason why the upgrade
 /// cannot continue. If another holder has the lock before the upgrade has started, requeues instead
 /// of failing.
-pub(super) fn enter(
+pub(in crate::sim::operator) fn enter(
     client: &mut Client<'_>,
     shape: &Shape,
     servers: &mut Servers,
@@ -112,7 +112,7 @@ fn lock(
 }
 
 /// Acquires or renews the operation lock.
-pub(super) fn take_lock(
+pub(in crate::sim::operator) fn take_lock(
     client: &mut Client<'_>,
     shape: &Shape,
     pass: &mut Pass,
@@ -211,7 +211,7 @@ fn healthy(
 
 /// Starts an upgrade. The operator raises the partition before it records the upgrade in the
 /// status.
-pub(super) fn start(shape: &Shape, pass: &mut Pass, version: &str, now: SimTime) {
+pub(in crate::sim::operator) fn start(shape: &Shape, pass: &mut Pass, version: &str, now: SimTime) {
     let from = pass.text("currentVersion").unwrap_or_default().to_owned();
     let mut upgrade = json!({
         "fromVersion": from,

@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use super::{
-    blue_green,
-    client::{Client, Manner, Refused},
-    entry::{self, SOON},
-    limits,
-    pass::Pass,
-    queue::Queue,
-    retry_reset, step,
-};
+use super::{blue_green, entry, entry::SOON, limits, pass::Pass, retry_reset, step};
 use crate::sim::{
-    installation::Migration, kubernetes::status_field_owners, rng::SimRng, scenario::Shape,
-    servers::Servers, sim_time::SimTime,
+    installation::Migration,
+    kubernetes::status_field_owners,
+    operator::{
+        client::{Client, Manner, Refused},
+        queue::Queue,
+    },
+    rng::SimRng,
+    scenario::Shape,
+    servers::Servers,
+    sim_time::SimTime,
 };
 
 /// The delay from a change to the start of a reconciliation. A real operator held the lock after
@@ -42,24 +42,24 @@ enum Stage {
 
 /// The operator's upgrade controller.
 #[derive(Debug, Default)]
-pub(super) struct Rolling {
+pub(in crate::sim::operator) struct Rolling {
     queue: Queue,
     pass: Option<(SimTime, Stage, Pass)>,
 }
 
 impl Rolling {
-    pub(super) fn due(&self) -> Option<SimTime> {
+    pub(in crate::sim::operator) fn due(&self) -> Option<SimTime> {
         let pass = self.pass.as_ref().map(|(at, ..)| *at);
         // The next reconciliation starts only after the current one finishes.
         pass.or_else(|| self.queue.due())
     }
 
     /// Schedules a reconciliation because a watched field changed.
-    pub(super) fn notice(&mut self, now: SimTime, rng: &mut SimRng) {
+    pub(in crate::sim::operator) fn notice(&mut self, now: SimTime, rng: &mut SimRng) {
         self.queue.wake(now + rng.between(NOTICE.0, NOTICE.1));
     }
 
-    pub(super) fn advance(
+    pub(in crate::sim::operator) fn advance(
         &mut self,
         client: &mut Client<'_>,
         shape: &Shape,

@@ -6,12 +6,12 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    client::{Client, Refused},
-    rendering,
-};
 use crate::sim::{
     manifests::{objects::Objects, rendered_colour, rendered_public_service},
+    operator::{
+        client::{Client, Refused},
+        rendering,
+    },
     scenario::Shape,
 };
 
@@ -19,7 +19,7 @@ use crate::sim::{
 const GREEN_SERVES: [&str; 2] = ["DemotingBlue", "Cleanup"];
 
 /// Applies the public Service, the servers' Role, and the objects of the revision that the status reports as blue.
-pub(super) fn render(
+pub(in crate::sim::operator) fn render(
     client: &mut Client<'_>,
     shape: &Shape,
     resource: &Value,

@@ -7,8 +7,8 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    catch_up::{self, Subject},
-    client::Client,
+    catch_up,
+    catch_up::Subject,
     entry::SOON,
     executor::{Executor, Outcome, outcome},
     limits,
@@ -18,6 +18,7 @@ use super::{
 use crate::sim::{
     kubernetes::{Key, Kind, PodTruth},
     manifests::CLUSTER_UID,
+    operator::client::Client,
     scenario::Shape,
     servers::Servers,
 };
@@ -26,7 +27,7 @@ use crate::sim::{
 const BUDGET_S: i64 = 60;
 
 /// Takes the next step of the rolling upgrade.
-pub(super) fn step(
+pub(in crate::sim::operator) fn step(
     client: &mut Client<'_>,
     shape: &Shape,
     servers: &mut Servers,
@@ -131,7 +132,12 @@ fn step_down(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, pod: &str)
 
 /// Handles a retry request. Clears the failure, deletes the step-down Jobs so that old results are
 /// not mistaken for new ones, and deletes every pod that is not Ready on the target revision.
-pub(super) fn retry(client: &mut Client<'_>, shape: &Shape, pass: &mut Pass, asked: &str) {
+pub(in crate::sim::operator) fn retry(
+    client: &mut Client<'_>,
+    shape: &Shape,
+    pass: &mut Pass,
+    asked: &str,
+) {
     if let Some(Value::Object(upgrade)) = pass.status.get_mut("upgrade") {
         upgrade.remove("failure");
         if shape.profile().guards_voters {
@@ -182,7 +188,11 @@ fn pods<'a>(client: &Client<'_>, shape: &'a Shape) -> impl Iterator<Item = PodTr
 }
 
 /// Whether the voters' template was rendered from this generation of the OpenBaoCluster (P30).
-pub(super) fn is_rendered(client: &Client<'_>, shape: &Shape, generation: i64) -> bool {
+pub(in crate::sim::operator) fn is_rendered(
+    client: &Client<'_>,
+    shape: &Shape,
+    generation: i64,
+) -> bool {
     Voters::read(client).is_some_and(|voters| {
         voters.is_rendered_from(generation)
             && (voters.is_observed() || !shape.profile().guards_voters)

@@ -1,8 +1,7 @@
 //! Applies the effect of the executor's finished Jobs: the leader steps down.
 
-use crate::sim::{kubernetes::FinishedJob, oracle::WriteEffect, world::World};
-
 use super::executor::STEP_DOWN;
+use crate::sim::{kubernetes::FinishedJob, oracle::WriteEffect, world::World};
 
 impl World {
     /// Makes the leader step down for each step-down Job that has succeeded.

@@ -3,19 +3,23 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::{model::version::Version, sim::scenario::Shape};
-
-use super::{
-    client::Client,
-    pass::Pass,
-    rendering::{STARTUP_FAILURES, STARTUP_PERIOD, startup_failures},
+use super::pass::Pass;
+use crate::{
+    model::version::Version,
+    sim::{
+        operator::{
+            client::Client,
+            rendering::{STARTUP_FAILURES, STARTUP_PERIOD, startup_failures},
+        },
+        scenario::Shape,
+    },
 };
 
 /// The default time limit of a whole rolling upgrade, in seconds.
 const TIME_LIMIT: u64 = 600;
 
 /// Why the operator refuses to go from the current version to `spec.version`.
-pub(super) fn incompatibility(shape: &Shape, resource: &Value) -> Option<String> {
+pub(in crate::sim::operator) fn incompatibility(shape: &Shape, resource: &Value) -> Option<String> {
     let version = |value: &Value| value.as_str()?.parse::<Version>().ok();
     let from = version(&resource["status"]["currentVersion"])?;
     let to = version(&resource["spec"]["version"])?;
@@ -27,7 +31,11 @@ pub(super) fn incompatibility(shape: &Shape, resource: &Value) -> Option<String>
 
 /// Marks the upgrade as failed if it has exceeded its time limit, and returns whether it has.
 /// The time counts from `startedAt`, so it includes any time that the operator was paused.
-pub(super) fn fail_if_overdue(client: &Client<'_>, shape: &Shape, pass: &mut Pass) -> bool {
+pub(in crate::sim::operator) fn fail_if_overdue(
+    client: &Client<'_>,
+    shape: &Shape,
+    pass: &mut Pass,
+) -> bool {
     if !shape.profile().guards_voters {
         return false;
     }

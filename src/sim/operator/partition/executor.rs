@@ -6,21 +6,21 @@ use sha2::{Digest as _, Sha256};
 use crate::sim::kubernetes::{Key, Kind, Profile};
 
 /// The `openbao.org/upgrade-action` of a step-down Job.
-pub(super) const STEP_DOWN: &str = "rolling-stepdown-leader";
+pub(in crate::sim::operator) const STEP_DOWN: &str = "rolling-stepdown-leader";
 
 /// The maximum length of the readable prefix of a Job's name.
 const READABLE: usize = 52;
 
 /// Identifies the step-down Job for one pod of a cluster.
-pub(super) struct Executor<'a> {
-    pub(super) namespace: &'a str,
-    pub(super) cluster: &'a str,
-    pub(super) pod: &'a str,
+pub(in crate::sim::operator) struct Executor<'a> {
+    pub(in crate::sim::operator) namespace: &'a str,
+    pub(in crate::sim::operator) cluster: &'a str,
+    pub(in crate::sim::operator) pod: &'a str,
 }
 
 /// The state of a Job (P29).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Outcome {
+pub(in crate::sim::operator) enum Outcome {
     Running,
     Succeeded,
     Failed,
@@ -29,7 +29,7 @@ pub(super) enum Outcome {
 impl Executor<'_> {
     /// The Job's key (P29). The name is always the same for a given pod, so the operator can
     /// mistake an old Job's result for a new one.
-    pub(super) fn key(&self) -> Key {
+    pub(in crate::sim::operator) fn key(&self) -> Key {
         let cluster = self.cluster;
         let pod = self.pod;
         let readable: String = format!("upgrade-{cluster}-{STEP_DOWN}")
@@ -48,12 +48,12 @@ impl Executor<'_> {
     }
 
     /// The API path of the namespace's Jobs.
-    pub(super) fn path(&self) -> String {
+    pub(in crate::sim::operator) fn path(&self) -> String {
         format!("/apis/batch/v1/namespaces/{}/jobs", self.namespace)
     }
 
     /// The Job object, with only the fields that the simulator or baoctl reads.
-    pub(super) fn job(&self, cluster_uid: &str, profile: &Profile) -> Value {
+    pub(in crate::sim::operator) fn job(&self, cluster_uid: &str, profile: &Profile) -> Value {
         let cluster = self.cluster;
         let labels = json!({
             "app.kubernetes.io/instance": cluster,
@@ -107,7 +107,7 @@ impl Executor<'_> {
 }
 
 /// Determines a Job's outcome from its status.
-pub(super) fn outcome(job: &Value) -> Outcome {
+pub(in crate::sim::operator) fn outcome(job: &Value) -> Outcome {
     let count = |field: &str| job["status"][field].as_u64().unwrap_or(0);
     if count("succeeded") > 0 {
         Outcome::Succeeded

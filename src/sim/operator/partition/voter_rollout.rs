@@ -3,17 +3,23 @@
 
 use serde_json::json;
 
-use crate::sim::{kubernetes::PodTruth, servers::Servers};
-
 use super::{
-    catch_up::{self, Subject},
-    client::{Client, Refused},
+    catch_up,
+    catch_up::Subject,
     template_guard::is_version_pending,
     voters::{DEFERRED, MANAGER, OBSERVATION, REPAIR, TEMPLATE, Voters, is_available, partitioned},
 };
+use crate::sim::{
+    kubernetes::PodTruth,
+    operator::client::{Client, Refused},
+    servers::Servers,
+};
 
 /// Takes the next step, and returns whether the rollout needs another pass.
-pub(super) fn advance(client: &mut Client<'_>, servers: &mut Servers) -> Result<bool, Refused> {
+pub(in crate::sim::operator) fn advance(
+    client: &mut Client<'_>,
+    servers: &mut Servers,
+) -> Result<bool, Refused> {
     let (Some(resource), Some(voters)) = (client.resource(), Voters::read(client)) else {
         return Ok(false);
     };

@@ -3,18 +3,12 @@
 
 use serde_json::{Value, json};
 
-use crate::sim::{scenario::Shape, servers::Servers};
-
-use super::{
-    client::Client,
-    entry::{self, SOON},
-    pass::Pass,
-    phases,
-};
+use super::{entry, entry::SOON, pass::Pass, phases};
+use crate::sim::{operator::client::Client, scenario::Shape, servers::Servers};
 
 /// Starts a blue/green reconciliation. If there is work to do, takes the operation lock and then
 /// advances or cancels the upgrade.
-pub(super) fn begin(
+pub(in crate::sim::operator) fn begin(
     client: &mut Client<'_>,
     shape: &Shape,
     servers: &mut Servers,

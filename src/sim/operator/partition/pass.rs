@@ -9,21 +9,21 @@ use crate::sim::{scenario::Shape, sim_time::SimTime};
 
 /// One reconciliation of the upgrade manager.
 #[derive(Debug)]
-pub(super) struct Pass {
+pub(in crate::sim::operator) struct Pass {
     /// The status as read at the start of the reconciliation. It may be stale when it is written.
-    pub(super) status: Map<String, Value>,
+    pub(in crate::sim::operator) status: Map<String, Value>,
     /// The partition to set on the StatefulSet.
-    pub(super) partition: Option<u32>,
+    pub(in crate::sim::operator) partition: Option<u32>,
     /// Whether the upgrade manager has status changes to write.
-    pub(super) progress: bool,
+    pub(in crate::sim::operator) progress: bool,
     /// The error message, if the reconciliation failed.
-    pub(super) error: Option<String>,
+    pub(in crate::sim::operator) error: Option<String>,
     /// The delay after which the controller requeues the cluster.
-    pub(super) again: Option<Duration>,
+    pub(in crate::sim::operator) again: Option<Duration>,
 }
 
 impl Pass {
-    pub(super) fn of(status: Map<String, Value>) -> Self {
+    pub(in crate::sim::operator) fn of(status: Map<String, Value>) -> Self {
         Self {
             status,
             partition: None,
@@ -33,12 +33,12 @@ impl Pass {
         }
     }
 
-    pub(super) fn upgrade(&self) -> Option<&Value> {
+    pub(in crate::sim::operator) fn upgrade(&self) -> Option<&Value> {
         self.status.get("upgrade")
     }
 
     /// The string at a path in the status, such as `upgrade/targetVersion`.
-    pub(super) fn text(&self, pointer: &str) -> Option<&str> {
+    pub(in crate::sim::operator) fn text(&self, pointer: &str) -> Option<&str> {
         let (field, rest) = match pointer.split_once('/') {
             Some((field, rest)) => (field, format!("/{rest}")),
             None => (pointer, String::new()),
@@ -47,7 +47,7 @@ impl Pass {
     }
 
     /// Sets a field of `status.upgrade`.
-    pub(super) fn note(&mut self, field: &str, value: Value) {
+    pub(in crate::sim::operator) fn note(&mut self, field: &str, value: Value) {
         if let Some(Value::Object(upgrade)) = self.status.get_mut("upgrade") {
             upgrade.insert(field.to_owned(), value);
             self.progress = true;
@@ -56,7 +56,7 @@ impl Pass {
 
     /// Records that an upgrade step failed. The operator uses the reason `UpgradeFailed` for every
     /// failure (`docs/facts/operator.md` P27).
-    pub(super) fn failed(&mut self, shape: &Shape, message: &str, now: SimTime) {
+    pub(in crate::sim::operator) fn failed(&mut self, shape: &Shape, message: &str, now: SimTime) {
         let at = json!(now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string());
         if shape.profile().since_0_4 {
             let failure = json!({ "reason": "UpgradeFailed", "message": message, "at": at });

@@ -3,16 +3,13 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    client::{Client, PLAIN, Refused},
-    voters::{
-        DEFERRED, MANAGER, OBSERVATION, REPAIR, RETRY_HOLD, TEMPLATE, Voters, is_available,
-        partitioned,
-    },
+use super::voters::{
+    DEFERRED, MANAGER, OBSERVATION, REPAIR, RETRY_HOLD, TEMPLATE, Voters, is_available, partitioned,
 };
+use crate::sim::operator::client::{Client, PLAIN, Refused};
 
 /// Whether the rendered StatefulSet can be applied now.
-pub(super) fn admits(
+pub(in crate::sim::operator) fn admits(
     client: &mut Client<'_>,
     resource: &Value,
     rendered: &mut Value,
@@ -40,7 +37,7 @@ pub(super) fn admits(
 }
 
 /// Whether `spec.version` differs from the version that the status reports.
-pub(super) fn is_version_pending(resource: &Value) -> bool {
+pub(in crate::sim::operator) fn is_version_pending(resource: &Value) -> bool {
     let current = resource["status"]["currentVersion"].as_str();
     current.is_some_and(|current| resource["spec"]["version"] != current)
 }

@@ -2,35 +2,36 @@
 
 use serde_json::{Value, json};
 
-use crate::sim::kubernetes::{Key, Kind, PodTruth};
-
-use super::{
-    client::{Client, Refused},
-    rendering::CLUSTER_GENERATION,
+use crate::sim::{
+    kubernetes::{Key, Kind, PodTruth},
+    operator::{
+        client::{Client, Refused},
+        rendering::CLUSTER_GENERATION,
+    },
 };
 
 /// The field manager that sets `OnDelete` and the partition during a template rollout.
 pub(in crate::sim) const MANAGER: &str = "openbao-voter-rollout";
 
 /// The annotation with the hash of the template that the operator last rendered.
-pub(super) const TEMPLATE: &str = "openbao.org/voter-rollout-template";
-pub(super) const OBSERVATION: &str = "openbao.org/voter-rollout-observation";
-pub(super) const REPAIR: &str = "openbao.org/voter-template-repair";
-pub(super) const RETRY_HOLD: &str = "openbao.org/voter-retry-hold";
-pub(super) const RETRY_RESET: &str = "openbao.org/voter-retry-reset";
+pub(in crate::sim::operator) const TEMPLATE: &str = "openbao.org/voter-rollout-template";
+pub(in crate::sim::operator) const OBSERVATION: &str = "openbao.org/voter-rollout-observation";
+pub(in crate::sim::operator) const REPAIR: &str = "openbao.org/voter-template-repair";
+pub(in crate::sim::operator) const RETRY_HOLD: &str = "openbao.org/voter-retry-hold";
+pub(in crate::sim::operator) const RETRY_RESET: &str = "openbao.org/voter-retry-reset";
 
 /// The prefix of a template hash whose rollout waits for the next template change.
-pub(super) const DEFERRED: &str = "deferred:";
+pub(in crate::sim::operator) const DEFERRED: &str = "deferred:";
 
 /// A snapshot of the StatefulSet and its pods.
-pub(super) struct Voters {
-    pub(super) set: Value,
+pub(in crate::sim::operator) struct Voters {
+    pub(in crate::sim::operator) set: Value,
     /// The StatefulSet's pods, sorted by ordinal.
-    pub(super) pods: Vec<PodTruth>,
+    pub(in crate::sim::operator) pods: Vec<PodTruth>,
 }
 
 impl Voters {
-    pub(super) fn read(client: &Client<'_>) -> Option<Self> {
+    pub(in crate::sim::operator) fn read(client: &Client<'_>) -> Option<Self> {
         let key = Key::new(Kind::StatefulSet, &client.key.namespace, &client.key.name);
         let set = client.kubernetes.object(&key)?.clone();
         let mut pods = client.kubernetes.pods();
@@ -39,49 +40,49 @@ impl Voters {
         Some(Self { set, pods })
     }
 
-    pub(super) fn annotation(&self, key: &str) -> Option<&str> {
+    pub(in crate::sim::operator) fn annotation(&self, key: &str) -> Option<&str> {
         let value = self.set["metadata"]["annotations"][key].as_str();
         value.filter(|value| !value.is_empty())
     }
 
-    pub(super) fn replicas(&self) -> u32 {
+    pub(in crate::sim::operator) fn replicas(&self) -> u32 {
         number(&self.set["spec"]["replicas"])
     }
 
-    pub(super) fn partition(&self) -> u32 {
+    pub(in crate::sim::operator) fn partition(&self) -> u32 {
         number(&self.set["spec"]["updateStrategy"]["rollingUpdate"]["partition"])
     }
 
-    pub(super) fn is_on_delete(&self) -> bool {
+    pub(in crate::sim::operator) fn is_on_delete(&self) -> bool {
         self.set["spec"]["updateStrategy"]["type"] == "OnDelete"
     }
 
     /// Whether the StatefulSet controller has seen the latest spec.
-    pub(super) fn is_observed(&self) -> bool {
+    pub(in crate::sim::operator) fn is_observed(&self) -> bool {
         let observed = self.set["status"]["observedGeneration"].as_i64();
         observed >= self.set["metadata"]["generation"].as_i64()
     }
 
     /// Whether the template was rendered from this generation of the OpenBaoCluster.
-    pub(super) fn is_rendered_from(&self, generation: i64) -> bool {
+    pub(in crate::sim::operator) fn is_rendered_from(&self, generation: i64) -> bool {
         self.annotation(CLUSTER_GENERATION) == Some(&generation.to_string())
     }
 
     /// Whether the StatefulSet's status reports an unfinished rollout.
-    pub(super) fn has_mixed_revisions(&self) -> bool {
+    pub(in crate::sim::operator) fn has_mixed_revisions(&self) -> bool {
         self.set["status"]["currentRevision"] != self.set["status"]["updateRevision"]
     }
 
-    pub(super) fn is_updated(&self, pod: &PodTruth) -> bool {
+    pub(in crate::sim::operator) fn is_updated(&self, pod: &PodTruth) -> bool {
         self.set["status"]["updateRevision"] == *pod.revision
     }
 
-    pub(super) fn has_all_pods(&self) -> bool {
+    pub(in crate::sim::operator) fn has_all_pods(&self) -> bool {
         (0..self.replicas()).all(|ordinal| self.pods.iter().any(|pod| pod.ordinal == ordinal))
     }
 
     /// Patches the StatefulSet, on the condition that it has not changed since the snapshot.
-    pub(super) fn patch(
+    pub(in crate::sim::operator) fn patch(
         &self,
         client: &mut Client<'_>,
         manager: &str,
@@ -98,7 +99,7 @@ impl Voters {
     }
 
     /// Switches to `OnDelete`, and records the reason in an annotation.
-    pub(super) fn hold(
+    pub(in crate::sim::operator) fn hold(
         &self,
         client: &mut Client<'_>,
         reason: &str,
@@ -114,11 +115,11 @@ impl Voters {
 }
 
 /// The update strategy with this partition.
-pub(super) fn partitioned(partition: u32) -> Value {
+pub(in crate::sim::operator) fn partitioned(partition: u32) -> Value {
     json!({ "type": "RollingUpdate", "rollingUpdate": { "partition": partition } })
 }
 
-pub(super) const fn is_available(pod: &PodTruth) -> bool {
+pub(in crate::sim::operator) const fn is_available(pod: &PodTruth) -> bool {
     pod.ready && !pod.terminating
 }
 

@@ -5,11 +5,11 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use crate::sim::{servers::Servers, strategy::sha256};
-
-use super::{
-    client::{Client, Refused},
-    voters::{MANAGER, OBSERVATION, TEMPLATE, Voters, is_available},
+use super::voters::{MANAGER, OBSERVATION, TEMPLATE, Voters, is_available};
+use crate::sim::{
+    operator::client::{Client, Refused},
+    servers::Servers,
+    strategy::sha256,
 };
 
 /// How long a recorded observation is valid, in seconds.
@@ -17,7 +17,7 @@ const LIFETIME: i64 = 60;
 
 /// The point in the rollout at which the catch-up check runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Subject {
+pub(in crate::sim::operator) enum Subject {
     /// The pod with this ordinal is about to be replaced, so it need not be healthy.
     Before(u32),
     /// The pod with this ordinal was replaced.
@@ -27,7 +27,7 @@ pub(super) enum Subject {
 }
 
 /// Whether the voters are healthy and have caught up.
-pub(super) fn check(
+pub(in crate::sim::operator) fn check(
     client: &mut Client<'_>,
     servers: &mut Servers,
     subject: Subject,
