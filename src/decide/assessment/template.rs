@@ -20,9 +20,7 @@ use crate::{
 pub(super) fn problem(observed: &Observation, servers: &[Server]) -> Option<Problem> {
     let cluster = observed.with_user_template()?;
     let image = observed.voters.known()?.image.as_deref()?;
-    let version = image_version::by_server(image, observed)
-        .cloned()
-        .or_else(|| image_version::by_tag(image, observed))?;
+    let version = image_version::find(image, observed)?;
     servers.iter().find_map(|server| {
         let (why, plugin) = startup::template_fault(server, &version, observed)?;
         let stanza = plugin

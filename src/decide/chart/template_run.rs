@@ -160,8 +160,7 @@ pub(crate) fn template_version(
     let said = stored.and_then(|run| recorded_version(run, voters.image.as_deref()));
     let known = asked.or(said.filter(|said| contradiction(said).is_none()));
     let known = known.map(Version::without_vendor_suffix);
-    let known = known.or_else(|| image_version::by_tag(image, observed));
-    let known = known.or_else(|| image_version::by_server(image, observed).cloned());
+    let known = known.or_else(|| image_version::find(image, observed));
     match (
         asked.and_then(|asked| Some((asked, contradiction(asked)?))),
         known,

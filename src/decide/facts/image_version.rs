@@ -74,6 +74,13 @@ pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'
     reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
+/// The version in an image: the one that a server with this image reports, or else the one in its tag.
+pub(crate) fn find(image: &str, observed: &Observation) -> Option<Version> {
+    by_server(image, observed)
+        .cloned()
+        .or_else(|| by_tag(image, observed))
+}
+
 /// The version that the tag of the voters' template states.
 pub(crate) fn of_template(observed: &Observation) -> Option<Version> {
     by_tag(observed.voters.known()?.image.as_deref()?, observed)

@@ -398,8 +398,7 @@ pub(super) fn next_version(set: &Workload, view: &View) -> Option<Version> {
         Some(ALL_PODS) => next_image(&PodName::of(&set.name, 0), set),
         _ => set.image.as_ref(),
     }?;
-    let reported = image_version::by_server(image, &view.observed).cloned();
-    reported.or_else(|| image_version::by_tag(image, &view.observed))
+    image_version::find(image, &view.observed)
 }
 
 /// Refuses a server whose Raft address is its pod IP, because the others could not reach it after

@@ -27,7 +27,6 @@ use crate::{
         operator::status::upgrade_status,
         run::record::RunRecord,
         server::node::NodeView,
-        version::Version,
     },
 };
 
@@ -159,9 +158,9 @@ fn take_target_from_green(run: &mut RunRecord, green: &Revision, beginning: &Beg
     let Some(image) = set.and_then(|it| it.image.clone()) else {
         return;
     };
-    let version: Option<Version> = image_version::by_server(&image, observed).cloned();
+
     run.superseded = Some(run.target.version.clone());
-    if let Some(version) = version.or_else(|| image_version::by_tag(&image, observed)) {
+    if let Some(version) = image_version::find(&image, observed) {
         run.target.version = version;
     }
     run.target.ask_for(image);
