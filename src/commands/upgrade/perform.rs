@@ -31,7 +31,7 @@ use crate::{
         names::PodName,
         observation::Observation,
         run::{
-            halt::HaltReason,
+            halt_cause::HaltCause,
             past_run::{AttemptEnd, RunResult},
             pause::PauseRequest,
             record::RunRecord,
@@ -168,7 +168,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
             .note_engine_end(attempt_end(&outcome, session.kubernetes.clock.wall()));
         let overtaken = match &outcome.end {
             End::Halted(halt) => Some(halt).filter(|it| {
-                outcome.has_other_input && it.reason == HaltReason::TargetChanged
+                it.cause == Some(HaltCause::OutdatedChecks)
                     || later_commit::follows_halt(&self.policy, it, &outcome.run, &outcome.last)
             }),
             End::Finished | End::Stopped { .. } => None,

@@ -122,6 +122,7 @@ impl Halted<'_> {
                     CheckId::WorkloadReplacement,
                 ),
             ]),
+            HaltCause::OutdatedChecks => steps.extend(self.next_steps(start_timeout)),
             HaltCause::Unstable => {
                 steps.push(self.to_resume(
                     "Correct the cause, such as a probe, sidecar or memory limit in the pod \

@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::future::try_join_all;
 
 use super::{reconcile::Engine, run_state::RunState};
+use crate::model::run::halt_cause::HaltCause;
 use crate::{
     decide::{Decision, safety::checked_input, waiting::timeouts},
     engine::{Bao, Kube},
@@ -19,7 +20,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     pub(super) async fn with_input_compared(
         &self,
 
-        run_state: &mut RunState,
+        run_state: &RunState,
         observed: &Observation,
         decision: Decision,
     ) -> Decision {
@@ -44,7 +45,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 .find(|((_, old), new)| old != new);
             halt = changed.map(|((source, _), _)| checked_input::changed(source));
         }
-        run_state.has_other_input = halt.is_some();
-        halt.map_or(decision, Decision::Halt)
+        halt.map_or(decision, |it| {
+            Decision::Halt(it.caused_by(HaltCause::OutdatedChecks))
+        })
     }
 }

@@ -31,8 +31,6 @@ pub(crate) struct Outcome {
 
     /// The exit code, according to the final assessment of the cluster.
     pub(crate) exit_code: ExitCode,
-    /// Whether the run has halted because its configuration or its pods changed after the checks.
-    pub(crate) has_other_input: bool,
     pub(crate) problems: Vec<Problem>,
     /// The cluster as the run left it.
     pub(crate) last: Box<Observation>,

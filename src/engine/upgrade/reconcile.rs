@@ -182,7 +182,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             seconds: clock.monotonic().saturating_sub(began).as_secs(),
             run: self.run.clone(),
             exit_code,
-            has_other_input: run_state.has_other_input,
+
             problems: assessment.problems,
             last: Box::new(last),
             verifier: run_state.verifier,

@@ -76,7 +76,4 @@ pub(super) struct RunState {
     pub(super) ends_quickly: bool,
     /// The `--verify` command, if one was given.
     pub(super) verifier: Option<Verifier>,
-
-    /// Whether the last decision was a halt because the input is no longer the checked one.
-    pub(super) has_other_input: bool,
 }

@@ -24,6 +24,8 @@ pub enum HaltCause {
     Replacement,
     /// A container of a new pod has stopped, or the new server fails one of its probes.
     Unstable,
+    /// The configuration, the pods or the leader changed after the checks, so these must run again.
+    OutdatedChecks,
 }
 
 impl HaltCause {
@@ -43,7 +45,8 @@ impl HaltCause {
             | Self::StepDownJob
             | Self::Claim
             | Self::Replacement
-            | Self::Unstable => return None,
+            | Self::Unstable
+            | Self::OutdatedChecks => return None,
         };
         Some(NextStep::note(text))
     }
