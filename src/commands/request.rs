@@ -7,6 +7,7 @@ use super::{
     preflight::evaluation::Options,
     trial,
 };
+use crate::decide::preflight::GivenWaivers;
 use crate::{
     bao::Transport,
     decide::preflight::{ExistingFile, Intent, TrialUse},
@@ -119,8 +120,6 @@ impl Request {
             |it| !matches!(it, Waiver::IgnoreCheck(id) if self.accepted_doubts.contains(id)),
         );
         let intent = Intent {
-            waivers: given,
-            accepted_doubts: self.accepted_doubts.clone(),
             one_way_limit: waivers.one_way_limit(),
             order: self.order,
             snapshot: flags.snapshot.clone(),
@@ -148,6 +147,11 @@ impl Request {
         };
         Options {
             intent,
+            waivers: GivenWaivers {
+                flags: given,
+                accepted_doubts: self.accepted_doubts.clone(),
+                first_run: None,
+            },
             proposal: None,
             // Waiting cannot supply a missing flag.
             patience: if session.missing_flags.is_empty() {

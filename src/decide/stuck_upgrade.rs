@@ -115,7 +115,7 @@ pub(crate) fn snapshot_flag(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<S
         || cluster.requires_snapshot() && cluster.run == Fact::Known(None);
     let is_settled = run.snapshot.is_some()
         || run.snapshot_wanted.is_some()
-        || run.waivers.contains(&Waiver::AllowNoSnapshot);
+        || run.waives(&Waiver::AllowNoSnapshot);
     let flag = [
         "--snapshot".to_owned(),
         format!("{}.snap", cluster.reference.name),

@@ -120,8 +120,7 @@ pub(super) async fn choose(
     // A run that was started with --no-token continues without a token, unless the flags or
     // `BAO_TOKEN` provide a credential.
     let stored = cluster.run.known().and_then(Option::as_ref);
-    let is_waived =
-        waivers.is_some() && stored.is_some_and(|run| run.waivers.contains(&Waiver::NoToken));
+    let is_waived = waivers.is_some() && stored.is_some_and(|run| run.waives(&Waiver::NoToken));
 
     let implicit = async |cli, ask_about| {
         implicit_token::find(cli, proof, ask_about)

@@ -6,6 +6,7 @@ use super::{
     confirmed::covered_flag, proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot,
     settings, snapshot_files::LocalFiles, unseal_test,
 };
+use crate::decide::preflight::GivenWaivers;
 use crate::{
     bao::Transport,
     commands::{
@@ -48,6 +49,7 @@ use crate::{
 #[derive(Clone)]
 pub(crate) struct Options<'a> {
     pub(crate) intent: Intent,
+    pub(crate) waivers: GivenWaivers,
     pub(crate) proposal: Option<&'a Proposal>,
     /// How long to retry if no check failed but some could not be evaluated.
     pub(crate) patience: Duration,
@@ -93,7 +95,7 @@ pub(crate) async fn check<'a, T: Transport, C: Clock + Clone + 'static>(
     for flag in flags {
         match flag {
             MissingFlag::Snapshot(directory) => intent.snapshot = Some(directory.into()),
-            _ => intent.waivers.push(Waiver::WaitForUnseal),
+            _ => options.waivers.flags.push(Waiver::WaitForUnseal),
         }
     }
     // Further checks apply with these flags, such as those of the disk and of the liveness probe.
@@ -117,14 +119,21 @@ async fn check_once<'a, T: Transport, C: Clock + Clone + 'static>(
         &mut run.record,
     ))
     .await;
-    let servers = Box::pin(read_declared(session, reading, &options.intent)).await;
+    let servers = Box::pin(read_declared(session, reading, &options.waivers)).await;
     let declared = Declared {
         servers: &servers,
         pending_spec: session.kubernetes.kube.pending_spec(&[]).fields,
     };
     let checks = Checks {
         session,
-        intent: record::apply_intent(run, options.intent, reading.facts(), &declared, &LocalFiles),
+        intent: record::apply_intent(
+            run,
+            options.intent,
+            options.waivers,
+            reading.facts(),
+            &declared,
+            &LocalFiles,
+        ),
         proposal: options.proposal,
         reading,
         resumed: run.resumed,
@@ -143,10 +152,10 @@ async fn check_once<'a, T: Transport, C: Clock + Clone + 'static>(
 async fn read_declared<'a, T: Transport, C: Clock + 'static>(
     session: &Session<T, C>,
     reading: &'a Reading,
-    intent: &Intent,
+    waivers: &GivenWaivers,
 ) -> Cow<'a, [Server]> {
     let observed = &reading.first.observed;
-    let follows_run = intent.first_run.is_some() || observed.recorded_run().is_some();
+    let follows_run = waivers.first_run.is_some() || observed.recorded_run().is_some();
     match observed.with_user_template().zip(observed.voters.known()) {
         Some((cluster, set)) if follows_run && reading.servers().is_empty() => {
             let kube = session.ports().kube;
@@ -381,8 +390,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         if takes_another || self.session.is_simulated || !irreversible::is_ahead(run, observed) {
             return None;
         }
-        let waiver = Waiver::AllowNoSnapshot;
-        let is_waived = self.intent.waives(&waiver) || run.waivers.contains(&waiver);
+        let is_waived = run.waives(&Waiver::AllowNoSnapshot);
         saved_snapshot::check(run.snapshot.as_ref()?, is_waived)
     }
 

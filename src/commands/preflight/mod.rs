@@ -37,6 +37,7 @@ use super::{
     snapshot,
     trial::{self, LeaderAccess, Planned},
 };
+use crate::decide::preflight::GivenWaivers;
 use crate::{
     bao::Transport,
     cli::preflight::{FailOn, PreflightArgs, StrategyArg},
@@ -154,7 +155,6 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
         }
     };
     let intent = Intent {
-        waivers,
         one_way_limit: arguments.waivers.one_way_limit(),
         snapshot: arguments.snapshot.clone(),
         take_over: context.takes_over,
@@ -175,6 +175,10 @@ pub(super) async fn report<T: Transport, C: Clock + Clone + 'static>(
     };
     let options = Options {
         intent,
+        waivers: GivenWaivers {
+            flags: waivers,
+            ..GivenWaivers::default()
+        },
         proposal: proposal.as_ref(),
         patience: PATIENCE,
     };

@@ -5,7 +5,7 @@ use crate::{
     commands::connect::session::Session,
     decide::facts::{cluster_ids, server_log},
     model::{
-        check::{CheckId, waiver::Waiver},
+        check::CheckId,
         config::{audit_device::AuditDevice, server_config},
         evidence::unread,
         fact::Fact,
@@ -151,9 +151,7 @@ pub(in crate::commands) async fn accept_reviewer_tokens<T: Transport, C: Clock +
     };
     let doubtful = tokens.iter().filter(|it| it.may_end_with_pod());
     let accepted: Vec<String> = doubtful.filter_map(|it| fingerprint(it, survey)).collect();
-    if accepted.is_empty()
-        || !run.accepts_doubt(ID) && !run.waivers.contains(&Waiver::IgnoreCheck(ID))
-    {
+    if accepted.is_empty() || !run.accepts_doubt(ID) {
         return;
     }
     let kubernetes = &session.kubernetes;

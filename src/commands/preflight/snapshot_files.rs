@@ -54,7 +54,7 @@ mod tests {
     use crate::{
         decide::{
             example::Example,
-            preflight::{Intent, record::apply_intent},
+            preflight::{GivenWaivers, Intent, record::apply_intent},
             run_choice::{
                 Beginning,
                 work::{Facts, Run},
@@ -99,6 +99,7 @@ mod tests {
             apply_intent(
                 &mut run,
                 intent,
+                GivenWaivers::default(),
                 facts,
                 &crate::decide::preflight::waivers::Declared {
                     servers: &[],

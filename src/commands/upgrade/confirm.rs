@@ -123,8 +123,7 @@ fn prompt_text(cluster: &str, run: &Run, way: &str) -> String {
 /// Returns the version that the user must type instead of "yes", if the upgrade may be irreversible and
 /// `--accept-one-way` was not passed.
 fn version_to_type(run: &RunRecord, irreversible: bool) -> Option<String> {
-    (irreversible && !run.waivers.contains(&Waiver::AcceptOneWay))
-        .then(|| run.target.version.to_string())
+    (irreversible && !run.waives(&Waiver::AcceptOneWay)).then(|| run.target.version.to_string())
 }
 
 /// Returns the message for a run that stopped on request.

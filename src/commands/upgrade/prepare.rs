@@ -258,7 +258,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         verify::record(&request.change.verify, &mut run.record, cluster)?;
         run.keep_snapshot_of_cure(show.result.snapshot.as_ref());
         let mut options = request.options(&self.policy, self.session);
-        options.intent.first_run = self.first_run.get().cloned();
+        options.waivers.first_run = self.first_run.get().cloned();
         let mut checked = Box::pin(check(self.session, options, reading, run)).await;
         self.first_run.get_or_init(|| run.record.clone());
         if request.dry_run

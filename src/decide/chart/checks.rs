@@ -79,7 +79,7 @@ pub(crate) fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
             "Kubernetes is already replacing the pods, without checks",
         )
         .steps(take_over_rollout(cluster, set)),
-        _ if needs_step_down && run.waivers.contains(&Waiver::NoToken) => Finding::fail(
+        _ if needs_step_down && run.waives(&Waiver::NoToken) => Finding::fail(
             ID,
             "with RollingUpdate, leadership must first move to ordinal 0, and a step-down \
              requires a token",

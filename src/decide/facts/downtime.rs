@@ -14,7 +14,7 @@ pub(crate) fn is_unavoidable(run: &RunRecord) -> bool {
 
 /// Whether each restart causes an outage, and the user accepted that with `--allow-downtime`.
 pub(crate) fn is_accepted(run: &RunRecord) -> bool {
-    is_unavoidable(run) && run.waivers.contains(&Waiver::AllowDowntime)
+    is_unavoidable(run) && run.waives(&Waiver::AllowDowntime)
 }
 
 /// Whether the run has to delete pods instead of evicting them, which requires `--allow-downtime`.

@@ -15,7 +15,7 @@ pub(crate) const TIMEOUT: Duration = Duration::from_mins(30);
 
 /// Whether the run waits for manual unsealing (`--wait-for-unseal`).
 pub(crate) fn is_manual(run: &RunRecord) -> bool {
-    run.waivers.contains(&Waiver::WaitForUnseal)
+    run.waives(&Waiver::WaitForUnseal)
 }
 
 /// The command that submits one unseal key.

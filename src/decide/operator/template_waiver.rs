@@ -22,5 +22,5 @@ pub(crate) fn waiver() -> Waiver {
 }
 
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
-    run.waivers.contains(&waiver())
+    run.waives(&waiver())
 }

@@ -108,7 +108,7 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
             .cluster
             .known()
             .is_some_and(Cluster::requires_snapshot);
-    let waived = preflight.waives(&Waiver::AllowNoSnapshot);
+    let waived = preflight.run.waives(&Waiver::AllowNoSnapshot);
     // A run that started with `--snapshot` still needs its snapshot when it is resumed. The user
     // must pass the flag again, because baoctl does not write a local file to a path that it read
     // from the cluster.

@@ -58,7 +58,7 @@ fn is_awaited(preflight: &Preflight<'_>, finding: &Finding) -> bool {
 
 fn is_waived(preflight: &Preflight<'_>, finding: &Finding) -> bool {
     let is_accepted = finding.is_doubt && preflight.run.accepts_doubt(finding.id);
-    if !is_accepted && !preflight.waives(&finding.waiver()) {
+    if !is_accepted && !preflight.run.waives(&finding.waiver()) {
         return false;
     }
     let run = preflight.run;

@@ -25,11 +25,6 @@ pub(crate) struct Intent {
     pub(crate) cluster: ClusterRef,
     pub(crate) subject: Subject,
     pub(crate) order: OrderChoice,
-    pub(crate) waivers: Vec<Waiver>,
-    /// The doubts that a person has accepted before this command.
-    pub(crate) accepted_doubts: Vec<CheckId>,
-    /// The run that this command has checked first, if it has checked one. Its waivers were given for that.
-    pub(crate) first_run: Option<Box<RunRecord>>,
     pub(crate) one_way_limit: Option<OneWayLimit>,
     /// The file or the directory of `--snapshot`.
     pub(crate) snapshot: Option<PathBuf>,
@@ -63,6 +58,16 @@ pub(crate) struct Intent {
     pub(crate) is_simulated: bool,
 }
 
+/// The waivers of a command. `record::apply_intent` moves them into the run's record, where rules read them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct GivenWaivers {
+    pub(crate) flags: Vec<Waiver>,
+    /// The doubts that a person has accepted before this command.
+    pub(crate) accepted_doubts: Vec<CheckId>,
+    /// The run that this command has checked first, if it has checked one. The waivers were given for that.
+    pub(crate) first_run: Option<Box<RunRecord>>,
+}
+
 /// What a new run does if the file of its snapshot exists.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ExistingFile {
@@ -85,9 +90,6 @@ impl Intent {
             cluster,
             subject: Subject::Run,
             order: OrderChoice::Auto,
-            waivers: Vec::new(),
-            accepted_doubts: Vec::new(),
-            first_run: None,
             one_way_limit: None,
             snapshot: None,
             existing_file: ExistingFile::Refuse,
@@ -108,10 +110,6 @@ impl Intent {
             lacks_plain_http_consent: false,
             is_simulated: false,
         }
-    }
-
-    pub(crate) fn waives(&self, waiver: &Waiver) -> bool {
-        self.waivers.contains(waiver)
     }
 
     pub(super) const fn trial_mode(&self) -> TrialMode {

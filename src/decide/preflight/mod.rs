@@ -48,7 +48,7 @@ mod workload;
 
 use self::{evaluate::evaluate, problems::Problems};
 pub(crate) use self::{
-    intent::{ExistingFile, Intent, TrialUse},
+    intent::{ExistingFile, GivenWaivers, Intent, TrialUse},
     occasion::{Restart, Subject},
     problems::without_change,
     proposal::{ProposedSet, recreates_set, withhold_recreation, without_restart},
@@ -95,11 +95,6 @@ impl Preflight<'_> {
     /// Whether a running server has an earlier seal key than its replacement would.
     fn has_changed_key(&self) -> bool {
         changed_key(&self.survey.evidence.pending, &self.survey.observed).is_some()
-    }
-
-    /// Whether this command or an earlier one of the run has the waiver.
-    pub(super) fn waives(&self, waiver: &Waiver) -> bool {
-        self.intent.waives(waiver) || self.run.waivers.contains(waiver)
     }
 
     fn has_trial(&self) -> bool {
@@ -165,13 +160,13 @@ fn add_with_named_flags(preflight: &Preflight<'_>, findings: &mut Vec<Finding>) 
             MissingFlag::IgnoreCheck(id) => Some(Waiver::IgnoreCheck(*id)),
             _ => None,
         });
-    let mut intent = preflight.intent.clone();
-    intent.waivers.extend(named);
-    if !intent.subject.has_manifests() || intent.waivers == preflight.intent.waivers {
+    let mut run = preflight.run.clone();
+    run.waivers.extend(named);
+    if !preflight.intent.subject.has_manifests() || run.waivers == preflight.run.waivers {
         return;
     }
     let mut later = evaluate(&Preflight {
-        intent: &intent,
+        run: &run,
         ..*preflight
     });
     let has_stopped = |id| findings.iter().any(|it| it.id == id && it.verdict.stops());

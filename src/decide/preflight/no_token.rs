@@ -9,7 +9,7 @@ use crate::{
 pub(super) fn finding(preflight: &Preflight<'_>, id: CheckId) -> Option<Finding> {
     let run = preflight.run;
     // A run that started without a token may be resumed with one.
-    if !run.waivers.contains(&Waiver::NoToken) || preflight.survey.login.known().is_some() {
+    if !run.waives(&Waiver::NoToken) || preflight.survey.login.known().is_some() {
         return None;
     }
     let wants_snapshot = run.pending_snapshot().is_some();

@@ -153,7 +153,7 @@ pub(super) fn auto_unseal(preflight: &Preflight<'_>) -> Finding {
             );
         }
     };
-    let waits = preflight.waives(&Waiver::WaitForUnseal);
+    let waits = preflight.run.waives(&Waiver::WaitForUnseal);
     match servers.iter().find_map(Server::next_seal) {
         Some(seal) if seal != SHAMIR => Finding::pass(ID, seal),
         Some(_) if waits => check_manual_unseal(preflight),

@@ -121,7 +121,7 @@ pub(super) fn are_mounts_unread(preflight: &Preflight<'_>) -> bool {
         && !removed.is_empty()
         && backends.is_none_or(|it| !it.denied.is_empty())
         && is_reversible(preflight)
-        && !run.waivers.contains(&Waiver::IgnoreCheck(ID))
+        && !run.waives(&Waiver::IgnoreCheck(ID))
 }
 
 /// How to check the mounts manually.

@@ -129,7 +129,7 @@ fn steps_to_change_claims(
             .iter()
             .flat_map(|it| &it.missing_flags)
             .map(ToString::to_string);
-        let waivers = preflight.intent.waivers.iter().filter(|it| {
+        let waivers = preflight.run.waivers.iter().filter(|it| {
             matches!(
                 it,
                 Waiver::IgnoreCheck(_) | Waiver::AllowDowntime | Waiver::WaitForUnseal
@@ -217,7 +217,7 @@ pub(super) fn check(
         .or_else(|| Some(scaling?.check(others)))
     {
         let has_failed = others.iter().any(|it| it.id == ID && it.verdict.stops());
-        if !has_failed && !preflight.waives(&Waiver::IgnoreCheck(ID)) {
+        if !has_failed && !preflight.run.waives(&Waiver::IgnoreCheck(ID)) {
             findings.push(finding.steps(steps_to_change_claims(preflight, set, others)));
         }
         if pending.restarts() == 0 && !pending.changes_template() {

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
 
+use super::GivenWaivers;
 use super::{
     ExistingFile, Intent,
     waivers::{self, Declared},
@@ -41,6 +42,7 @@ pub(crate) trait SnapshotFiles {
 pub(crate) fn apply_intent(
     run: &mut Run,
     mut intent: Intent,
+    mut given: GivenWaivers,
     facts: Facts<'_>,
     declared: &Declared<'_>,
     files: &impl SnapshotFiles,
@@ -49,15 +51,15 @@ pub(crate) fn apply_intent(
     let observed = facts.beginning.observed;
     facts.beginning.user.clone_into(&mut intent.user);
     let stored = facts.beginning.cluster.run.known().and_then(Option::as_ref);
-    waivers::end_outdated(record, &mut intent, stored, declared);
-    intent
-        .waivers
+    waivers::end_outdated(record, &intent, &mut given, stored, declared);
+    given
+        .flags
         .extend(consent(&intent.versions, intent.one_way_limit, record));
     let is_recovery = record.is_cure() || continues_through_outage(record, observed);
     if is_recovery && leadership::followed(observed).is_none() {
         intent.snapshot = None;
     }
-    if intent.waives(&Waiver::AcceptOneWay) && !run.resumed {
+    if given.flags.contains(&Waiver::AcceptOneWay) && !run.resumed {
         let cures = record.cures.clone();
         data_version::drop_guess(record, &cures, observed, facts.evidence);
     }
@@ -69,6 +71,7 @@ pub(crate) fn apply_intent(
     apply_flags(
         record,
         &intent,
+        &given,
         avoids_existing_file,
         &facts.beginning,
         files,
@@ -138,17 +141,18 @@ fn continues_through_outage(run: &RunRecord, observed: &Observation) -> bool {
 fn apply_flags(
     run: &mut RunRecord,
     intent: &Intent,
+    given: &GivenWaivers,
     avoids_existing_file: bool,
     beginning: &Beginning<'_>,
     files: &impl SnapshotFiles,
 ) {
     let Beginning { observed, now, .. } = *beginning;
-    for waiver in &intent.waivers {
-        if !run.waivers.contains(waiver) {
+    for waiver in &given.flags {
+        if !run.waives(waiver) {
             run.waivers.push(waiver.clone());
         }
     }
-    for id in &intent.accepted_doubts {
+    for id in &given.accepted_doubts {
         if !run.accepts_doubt(*id) {
             run.accepted_doubts.push(*id);
         }
@@ -156,7 +160,10 @@ fn apply_flags(
     run.uses_step_down_job = intent.step_down == StepDownVia::Job;
     let stored = observed.recorded_run();
     let starts_rollback = run.abandoned.is_some() && stored.is_none_or(|it| it.abandoned.is_none());
-    if starts_rollback && intent.snapshot.is_some() && !intent.waives(&Waiver::AllowNoSnapshot) {
+    if starts_rollback
+        && intent.snapshot.is_some()
+        && !given.flags.contains(&Waiver::AllowNoSnapshot)
+    {
         run.waivers.retain(|it| *it != Waiver::AllowNoSnapshot);
     }
     let snapshot = intent
@@ -197,7 +204,7 @@ fn apply_flags(
         }
         // No snapshot is needed, so clear the recorded path. A path stored in the cluster must not
         // decide where this machine writes.
-        None if starts_rollback || run.waivers.contains(&Waiver::AllowNoSnapshot) => {
+        None if starts_rollback || run.waives(&Waiver::AllowNoSnapshot) => {
             run.snapshot_wanted = None;
         }
         None => {}

@@ -42,7 +42,7 @@ fn check_order(preflight: &Preflight<'_>) -> Option<Finding> {
             "The leader cannot go last in that order, so keep {} until every pod has the claim",
             run.from
         )
-    } else if run.waivers.contains(&Waiver::NoToken) {
+    } else if run.waives(&Waiver::NoToken) {
         "Pass a token, so that baoctl can move the leader before its pod's turn".to_owned()
     } else if set.pods.iter().any(|it| it.lacks_claim && !is_due(&it)) {
         "Mount the claim in the pod template, or pass --restart, so that every pod is replaced"

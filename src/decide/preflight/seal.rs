@@ -147,7 +147,7 @@ pub(super) fn refuses_to_leave_shamir(preflight: &Preflight<'_>) -> bool {
 
 fn is_change_waived(preflight: &Preflight<'_>) -> bool {
     let waiver = Waiver::IgnoreCheck(CheckId::ConfigSeal);
-    preflight.waives(&waiver)
+    preflight.run.waives(&waiver)
 }
 
 /// Whether the user lets the run change the seal of a working cluster, which no rollback undoes.
@@ -167,7 +167,7 @@ pub(super) fn one_way(preflight: &Preflight<'_>) -> Option<Finding> {
     );
     Some(if !is_migrated(preflight) {
         Finding::skipped(ID, what)
-    } else if preflight.waives(&Waiver::AcceptOneWay) {
+    } else if preflight.run.waives(&Waiver::AcceptOneWay) {
         Finding::warn(ID, what)
     } else {
         Finding::fail(ID, what)
@@ -206,7 +206,7 @@ pub(super) fn namespaces(preflight: &Preflight<'_>) -> Finding {
     let paths: Vec<String> = namespaces.iter().map(NamespaceSeal::path).collect();
     let own = format!("these namespaces have their own seal: {}", paths.join(", "));
     let is_unwatched =
-        doubt::stops_needed_server(preflight) && !preflight.waives(&Waiver::WaitForUnseal);
+        doubt::stops_needed_server(preflight) && !preflight.run.waives(&Waiver::WaitForUnseal);
     if is_unwatched && namespaces.iter().any(|it| !it.is_sealed) {
         Finding::fail(ID, format!("{own}; the restart would seal them"))
             .steps(without_key_holders(preflight))

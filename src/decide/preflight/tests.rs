@@ -72,9 +72,9 @@ struct Healthy {
 impl Healthy {
     fn new() -> Self {
         let mut world = Example::three("2.6.2");
+        world.run.waivers = vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot];
         let intent = Intent {
             user: world.run.user.clone(),
-            waivers: vec![Waiver::AcceptOneWay, Waiver::AllowNoSnapshot],
             ..Intent::new(world.cluster().reference.clone())
         };
         let permission = Permission {
@@ -234,7 +234,7 @@ fn each_access_or_cluster_resource_fault_fails_the_matching_check() {
         }),
         ("backup.snapshot", |f| {
             f.world.operator().spec.pre_upgrade_snapshot = true;
-            f.intent.waivers = vec![Waiver::AcceptOneWay];
+            f.run.waivers = vec![Waiver::AcceptOneWay];
         }),
     ];
     each_fails(mutations);

@@ -187,7 +187,7 @@ fn downgrade(preflight: &Preflight<'_>) -> Finding {
                 "The operator allows no downgrade. Prefer a later release to {to}"
             ));
         } else if from.line() == to.line() && !preflight.intent.versions.is_irreversible(to, from) {
-            if preflight.waives(&finding.waiver()) {
+            if preflight.run.waives(&finding.waiver()) {
                 return finding;
             }
             let cluster = &preflight.intent.cluster;
@@ -328,7 +328,7 @@ pub(super) fn added_irreversible_step(
 fn require_consent(preflight: &Preflight<'_>, limit: Option<OneWayLimit>, what: &str) -> Finding {
     const ID: CheckId = CheckId::VersionOneWayPair;
     let to = &preflight.run.target.version;
-    let is_accepted = preflight.waives(&Waiver::AcceptOneWay);
+    let is_accepted = preflight.run.waives(&Waiver::AcceptOneWay);
     if is_accepted {
         return Finding::warn(ID, format!("{what}; you accepted this"))
             .remark(Remark::AcceptedOneWay);

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::GivenWaivers;
 use super::Intent;
 use crate::{
     decide::facts::versions::is_reversible,
@@ -94,39 +95,36 @@ impl Succession<'_> {
 }
 
 /// Removes the waivers that were given for another change: those of the `stored` run from `run`, and those of
-/// the command line from `intent`. Also notes whether the checks of the `stored` run cover `run`.
+/// the command line from `given`. Also notes whether the checks of the `stored` run cover `run`.
 pub(super) fn end_outdated(
     run: &mut RunRecord,
-    intent: &mut Intent,
+    intent: &Intent,
+    given: &mut GivenWaivers,
     stored: Option<&RunRecord>,
     declared: &Declared<'_>,
 ) {
     let chosen = run.clone();
-    let versions = intent.versions.clone();
+
     let after = |earlier| Succession {
         earlier,
         run: &chosen,
         declared,
-        versions: &versions,
+        versions: &intent.versions,
     };
     run.lacks_checks = true;
     if let Some(stored) = stored {
         let it = after(stored);
         run.waivers
-            .retain(|waiver| it.keeps(waiver) || !stored.waivers.contains(waiver));
+            .retain(|waiver| it.keeps(waiver) || !stored.waives(waiver));
         run.accepted_doubts
             .retain(|id| it.keeps(&Waiver::IgnoreCheck(*id)));
         run.lacks_checks = stored.lacks_checks || stored.is_cure() || !it.is_same_change();
     }
     // The flags of an unattended command stand for every commit.
-    if let Some(first) = intent
-        .first_run
-        .as_deref()
-        .filter(|_| !intent.is_unattended)
-    {
+    if let Some(first) = given.first_run.as_deref().filter(|_| !intent.is_unattended) {
         let it = after(first);
-        intent.waivers.retain(|waiver| it.keeps(waiver));
-        intent
+        given.flags.retain(|waiver| it.keeps(waiver));
+        given
             .accepted_doubts
             .retain(|id| it.keeps(&Waiver::IgnoreCheck(*id)));
     }

@@ -372,7 +372,7 @@ fn is_the_only_copy(preflight: &Preflight<'_>) -> bool {
 }
 
 pub(super) fn downtime(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
-    let allowed = preflight.waives(&Waiver::AllowDowntime);
+    let allowed = preflight.run.waives(&Waiver::AllowDowntime);
     match (workload.replicas, allowed) {
         // Blue/green needs no downtime at any size, because green takes over before blue is
         // removed.

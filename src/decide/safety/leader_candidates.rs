@@ -260,8 +260,7 @@ fn version<'a>(world: &World<'a>, pod: &Pod) -> Option<&'a Version> {
 pub(crate) const STANDBY_READS_CHECK: CheckId = CheckId::BaoStandbyReads;
 
 fn is_waived(run: &RunRecord) -> bool {
-    let mut waivers = run.waivers.iter();
-    waivers.any(|waiver| matches!(waiver, Waiver::IgnoreCheck(id) if *id == STANDBY_READS_CHECK))
+    run.waives(&Waiver::IgnoreCheck(STANDBY_READS_CHECK))
 }
 
 pub(crate) fn unproven(world: &World<'_>, pod: &Pod) -> Option<Blocker> {

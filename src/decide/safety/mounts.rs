@@ -88,7 +88,7 @@ pub(crate) fn is_compared(mount: &Backend) -> bool {
 /// warning.
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
     let waiver = Waiver::IgnoreCheck(CheckId::VersionRemovedPlugins);
-    run.waivers.contains(&waiver)
+    run.waives(&waiver)
 }
 
 /// Returns true if the log still contains the start of the server's post-unseal setup, during which

@@ -77,7 +77,7 @@ impl PodDeletion {
             && (observed.voters.known().iter().flat_map(|it| &it.pods))
                 .any(|it| pods.contains(&it.pod.name));
         let waiver = Waiver::IgnoreCheck(CheckId::WorkloadVolumes);
-        let claims = if has_only_copy && !run.waivers.contains(&waiver) {
+        let claims = if has_only_copy && !run.waives(&waiver) {
             Claims::Required {
                 retired: Vec::new(),
             }

@@ -50,7 +50,7 @@ pub(crate) struct Situation {
 }
 
 pub(crate) fn is_waived(run: &RunRecord) -> bool {
-    run.waivers.contains(&Waiver::IgnoreCheck(ID))
+    run.waives(&Waiver::IgnoreCheck(ID))
 }
 
 /// The pods that the run has yet to stop. One that is not Ready counts only if it is `needed`: it serves, or might

@@ -46,8 +46,7 @@ pub(crate) fn is_tested_first(run: &RunRecord, observed: &Observation) -> bool {
 }
 
 fn is_waived(run: &RunRecord) -> bool {
-    run.waivers
-        .contains(&Waiver::IgnoreCheck(CheckId::BaoSealService))
+    run.waives(&Waiver::IgnoreCheck(CheckId::BaoSealService))
 }
 
 /// Refuses a run because the leader cannot use its seal.

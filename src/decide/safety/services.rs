@@ -72,7 +72,7 @@ pub(crate) fn to_track(services: &[Service], observed: &Observation) -> Vec<Trac
 
 /// Whether a run has Services to verify.
 pub(crate) fn are_tracked(run: &RunRecord) -> bool {
-    !run.services.is_empty() && !run.waivers.contains(&Waiver::IgnoreCheck(CHECK))
+    !run.services.is_empty() && !run.waives(&Waiver::IgnoreCheck(CHECK))
 }
 
 /// Whether the run cannot finish unless the new servers label their own pods.

@@ -38,10 +38,7 @@ pub(crate) const fn applies(run: &RunRecord, set: &Workload) -> bool {
 
 /// Whether the run writes the partition. A restart works without it, so the user can waive the hold.
 pub(crate) fn is_written(run: &RunRecord, observed: &Observation) -> bool {
-    let is_waived = || {
-        run.waivers
-            .contains(&Waiver::IgnoreCheck(CheckId::ChartStrategy))
-    };
+    let is_waived = || run.waives(&Waiver::IgnoreCheck(CheckId::ChartStrategy));
     observed.voters.known().is_some_and(|set| {
         applies(run, set) && (!run.is_restart() || set.withholds_template() || !is_waived())
     })

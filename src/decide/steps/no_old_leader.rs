@@ -125,7 +125,7 @@ fn candidate<'w>(world: &World<'w>) -> Option<(&'w Pod, &'w Workload)> {
     let run = world.run;
     let history = world.history;
     let since = history.stranded.leaderless_since?;
-    let may_pass = run.waivers.contains(&Waiver::AcceptOneWay)
+    let may_pass = run.waives(&Waiver::AcceptOneWay)
         && !run.until_no_return
         && (run.snapshot_wanted.is_none() || run.snapshot.is_some());
     // Require the user's consent and the requested snapshot only before the point of no return.

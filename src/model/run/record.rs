@@ -220,6 +220,11 @@ impl RunRecord {
         }
     }
 
+    /// Whether this command or an earlier one of the run has given the waiver.
+    pub(crate) fn waives(&self, waiver: &Waiver) -> bool {
+        self.waivers.contains(waiver)
+    }
+
     /// The waivers, and those that stand for the accepted doubts.
     pub(crate) fn all_waivers(&self) -> Vec<Waiver> {
         let doubts = self
@@ -233,7 +238,7 @@ impl RunRecord {
 
     /// Whether the run continues despite a doubt of this check.
     pub(crate) fn accepts_doubt(&self, id: CheckId) -> bool {
-        self.accepted_doubts.contains(&id) || self.waivers.contains(&Waiver::IgnoreCheck(id))
+        self.accepted_doubts.contains(&id) || self.waives(&Waiver::IgnoreCheck(id))
     }
 
     pub(crate) const fn is_cure(&self) -> bool {

@@ -314,14 +314,14 @@ fn an_irreversible_upgrade_needs_no_consent_if_the_run_stops_before_promotion() 
         (
             |f| {
                 with_blue_green(f);
-                f.intent.waivers.clear();
+                f.run.waivers.clear();
             },
             Verdict::Fail,
         ),
         (
             |f| {
                 with_blue_green(f);
-                f.intent.waivers.clear();
+                f.run.waivers.clear();
                 f.run.blue_green.as_mut().expect("colours").until = Until::Ready;
             },
             Verdict::Pass,

@@ -21,7 +21,7 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
     };
     let foreign = Healthy::new().finding("cluster.paused-by", |f| {
         f.world.cluster().pause_requested = asked("somebody");
-        f.intent.waivers = vec![Waiver::IgnoreCheck("cluster.paused-by".into())];
+        f.run.waivers = vec![Waiver::IgnoreCheck("cluster.paused-by".into())];
     });
     assert_eq!(foreign.verdict, Verdict::Fail);
     for word in ["somebody", "2026-", "new disks"] {
@@ -47,7 +47,7 @@ fn a_pause_by_another_user_fails_the_check_unless_end_pause_is_passed() {
 fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
     let verdict = |mutate: Mutation| {
         Healthy::new().verdict("backup.snapshot", |f| {
-            f.intent.waivers = vec![Waiver::AcceptOneWay];
+            f.run.waivers = vec![Waiver::AcceptOneWay];
             mutate(f);
         })
     };
@@ -74,7 +74,7 @@ fn an_irreversible_upgrade_requires_a_snapshot_until_the_new_version_has_led() {
 fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
     let finding = |mutate: Mutation| {
         Healthy::new().finding("version.one-way-pair", |f| {
-            f.intent.waivers = vec![Waiver::AllowNoSnapshot];
+            f.run.waivers = vec![Waiver::AllowNoSnapshot];
             mutate(f);
         })
     };
@@ -83,12 +83,12 @@ fn an_irreversible_upgrade_requires_accept_one_way_or_a_confirmation_prompt() {
     let remedy = refused.remedy.expect("a way on");
     assert!(remedy.contains("--accept-one-way"), "{remedy}");
     let by_id = finding(|f| {
-        f.intent.waivers = vec![Waiver::IgnoreCheck("version.one-way-pair".into())];
+        f.run.waivers = vec![Waiver::IgnoreCheck("version.one-way-pair".into())];
     });
     assert_eq!(by_id.verdict, Verdict::Fail);
     let mutations: [Mutation; 3] = [
         |f| f.run.waivers = vec![Waiver::AcceptOneWay],
-        |f| f.intent.waivers = vec![Waiver::AcceptOneWay],
+        |f| f.run.waivers = vec![Waiver::AcceptOneWay],
         |f| f.intent.is_asked = true,
     ];
     for mutate in mutations {
@@ -110,14 +110,14 @@ fn a_resumed_run_does_not_trust_the_snapshot_path_in_the_run_record() {
             f.resuming = true;
             f.run.from = "2.7.1".parse().expect("a version");
             f.run.snapshot_wanted = Some("/home/other/.ssh/authorized_keys".to_owned());
-            f.intent.waivers = Vec::new();
+            f.run.waivers = Vec::new();
             mutate(f);
         })
     };
     assert_eq!(verdict(|_| ()), Verdict::Fail);
     assert_eq!(
         verdict(|f| {
-            f.intent.waivers = vec![Waiver::IgnoreCheck("backup.snapshot".into())];
+            f.run.waivers = vec![Waiver::IgnoreCheck("backup.snapshot".into())];
         }),
         Verdict::Fail
     );

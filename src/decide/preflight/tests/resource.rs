@@ -180,7 +180,7 @@ fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
     let to = |f: &mut Healthy| f.intent.snapshot = Some("/backup/prod.snap".into());
     assert_eq!(verdict(to), Verdict::Pass);
     assert_eq!(
-        verdict(|f| f.intent.waivers = vec![Waiver::AllowNoSnapshot]),
+        verdict(|f| f.run.waivers = vec![Waiver::AllowNoSnapshot]),
         Verdict::Ignored
     );
     assert_eq!(
@@ -188,7 +188,7 @@ fn a_required_snapshot_must_be_requested_already_taken_or_waived() {
         Verdict::Ignored
     );
     assert_eq!(
-        verdict(|f| f.intent.waivers = vec![Waiver::AllowDowntime]),
+        verdict(|f| f.run.waivers = vec![Waiver::AllowDowntime]),
         Verdict::Fail
     );
     assert_eq!(
@@ -263,12 +263,12 @@ fn a_rollback_fails_once_a_leader_has_made_the_upgrade_irreversible() {
         f.run.from = "2.6.2".parse().expect("a version");
         f.run.target.version = f.run.from.clone();
         f.run.newest_active = Some("2.7.2".parse().expect("a version"));
-        f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".into())];
+        f.run.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".into())];
     });
     assert_eq!(same.verdict, Verdict::Fail, "whoever has led decides");
     let older = Healthy::new().finding("version.no-downgrade", |f| {
         f.run.target.version = "2.6.1".parse().expect("a version");
-        f.intent.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".into())];
+        f.run.waivers = vec![Waiver::IgnoreCheck("version.no-downgrade".into())];
     });
     assert_eq!(older.verdict, Verdict::Ignored, "no door is between them");
 }
@@ -305,7 +305,7 @@ fn no_consent_or_snapshot_is_needed_if_the_new_version_is_already_leader() {
         if let Fact::Known(health) = &mut f.world.node(0).health {
             health.version = Some("2.7.2".parse().expect("a version"));
         }
-        f.intent.waivers.clear();
+        f.run.waivers.clear();
         f.run.waivers.clear();
     };
     for (id, verdict) in [

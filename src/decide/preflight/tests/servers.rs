@@ -125,7 +125,7 @@ fn wait_for_unseal_requires_a_liveness_probe_that_tolerates_a_sealed_server() {
     let left_running = |spares_sealed: Fact<bool>| {
         Healthy::new().verdict("bao.auto-unseal", |f| {
             f.next(|config| config.seal = None);
-            f.intent.waivers = vec![Waiver::WaitForUnseal];
+            f.run.waivers = vec![Waiver::WaitForUnseal];
             f.world.voters_mut().spares_sealed = spares_sealed.clone();
         })
     };
@@ -319,7 +319,7 @@ fn disabled_standby_reads_stop_a_new_upgrade() {
             (
                 |f| {
                     f.next(|config| config.standby_reads_disabled = true);
-                    f.intent.waivers = vec![Waiver::IgnoreCheck("bao.standby-reads".into())];
+                    f.run.waivers = vec![Waiver::IgnoreCheck("bao.standby-reads".into())];
                 },
                 Verdict::Ignored,
             ),

@@ -14,12 +14,12 @@ fn ignore(id: &str) -> Waiver {
 fn a_waiver_covers_only_the_named_check_and_a_resume_tolerates_a_down_server() {
     let verdict = Healthy::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
-        f.intent.waivers = vec![ignore("raft.in-sync")];
+        f.run.waivers = vec![ignore("raft.in-sync")];
     });
     assert_eq!(verdict, Verdict::Fail);
     let verdict = Healthy::new().verdict("raft.one-leader", |f| {
         f.world.claims(0, false);
-        f.intent.waivers = vec![ignore("raft.one-leader")];
+        f.run.waivers = vec![ignore("raft.one-leader")];
     });
     assert_eq!(verdict, Verdict::Ignored);
     let verdict = Healthy::new().verdict("bao.unsealed", |f| {
@@ -41,7 +41,7 @@ fn a_waiver_in_the_run_record_still_applies() {
 #[test]
 fn a_waived_check_that_passes_is_reported_as_passed() {
     let verdict = Healthy::new().verdict("raft.one-leader", |f| {
-        f.intent.waivers = vec![ignore("raft.one-leader")];
+        f.run.waivers = vec![ignore("raft.one-leader")];
     });
     assert_eq!(verdict, Verdict::Pass);
 }

@@ -128,7 +128,7 @@ fn a_single_voter_requires_allow_downtime() {
     };
     assert_eq!(verdict(|_| ()), Verdict::Fail);
     assert_eq!(
-        verdict(|f| f.intent.waivers = vec![Waiver::AllowDowntime]),
+        verdict(|f| f.run.waivers = vec![Waiver::AllowDowntime]),
         Verdict::Warn
     );
     assert_eq!(

@@ -102,10 +102,7 @@ fn needs_verification(world: &World<'_>) -> bool {
         .known()
         .and_then(|it| it.operator()?.spec.job_image_policy);
     policy == Some(ImageFailurePolicy::Block)
-        && !world
-            .run
-            .waivers
-            .contains(&Waiver::IgnoreCheck(CheckId::ImageJobs))
+        && !world.run.waives(&Waiver::IgnoreCheck(CheckId::ImageJobs))
 }
 
 fn deletion(job: &HookJob) -> Decision {

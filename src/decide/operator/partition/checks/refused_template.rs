@@ -116,7 +116,7 @@ fn from_intermediate(run: &RunRecord) -> RunRecord {
 
 fn waiving(mut run: RunRecord, check: CheckId) -> RunRecord {
     let waiver = Waiver::IgnoreCheck(check);
-    if !run.waivers.contains(&waiver) {
+    if !run.waives(&waiver) {
         run.waivers.push(waiver);
     }
     run

@@ -22,10 +22,6 @@ use crate::{
 const VERIFICATION: CheckId = CheckId::ImageVerification;
 const PINNED: CheckId = CheckId::ImagePinned;
 
-fn is_waived(preflight: &Preflight<'_>) -> bool {
-    template_waiver::is_waived(preflight.run) || preflight.intent.waives(&template_waiver::waiver())
-}
-
 fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
     rendering::needed(
         preflight.run,
@@ -36,7 +32,7 @@ fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
 
 fn is_rendered_by_operator(preflight: &Preflight<'_>, cluster: &Cluster) -> bool {
     needed(preflight).is_some()
-        && !is_waived(preflight)
+        && !template_waiver::is_waived(preflight.run)
         && !template_waiver::is_refused(preflight.run, cluster)
 }
 
@@ -44,7 +40,7 @@ pub(crate) fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding 
     let Some(reason) = needed(preflight) else {
         return Finding::pass(CHECK, "the operator starts no rollout after the run");
     };
-    if is_waived(preflight) {
+    if template_waiver::is_waived(preflight.run) {
         let message = format!(
             "baoctl sets only the image. After the run, the operator {reason}, and can restart \
              every pod again without a step-down"
@@ -145,7 +141,8 @@ pub(crate) fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
         // With `failurePolicy: Warn`, a missing digest is only a warning if it is harmless for the
         // operator to pin one later. That holds if the user has accepted the resulting rollout, or
         // in a blue/green run, where green's `OnDelete` strategy prevents a rollout.
-        let is_harmless = preflight.run.kind().changes_membership() || is_waived(preflight);
+        let is_harmless =
+            preflight.run.kind().changes_membership() || template_waiver::is_waived(preflight.run);
         let verdict = if policy == ImageFailurePolicy::Warn && is_harmless {
             Verdict::Warn
         } else {
