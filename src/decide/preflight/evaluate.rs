@@ -2,11 +2,9 @@
 
 use self::Function::{Any, OfBlueGreen, OfCluster, OfOperator, OfVersionData, OfVoters, WithLogin};
 use super::{
-    Preflight, Restart, access, audit, autopilot, backup, blocked, cluster, config,
-    disruption_budget, evaluate_fact, excuse, node_id, nodes, plugin_stanzas, plugins,
-    problems::Problems, proposal, quota, raft, read_only, replacement, reviewer_token,
-    scaling::Scaling, seal, services, storage, token, trial, unanswered, version, without_login,
-    without_raft, workload,
+    Preflight, access, audit, autopilot, backup, cluster, config, disruption_budget, evaluate_fact,
+    node_id, nodes, plugin_stanzas, plugins, quota, raft, replacement, reviewer_token, seal,
+    services, storage, token, trial, verdict, version, without_login, workload,
 };
 use crate::{
     decide::{
@@ -18,11 +16,7 @@ use crate::{
     },
     model::{
         blue_green::blue_green_run::BlueGreenRun,
-        check::{
-            CheckId, Scope, check_functions,
-            finding::{self, Finding},
-            remark::Remark,
-        },
+        check::{CheckId, Scope, check_functions, finding::Finding, remark::Remark},
         cluster::Cluster,
         kubernetes::workload::Workload,
         operator::OperatorCluster,
@@ -48,29 +42,10 @@ const FUNCTIONS: &[(CheckId, Function)] = &check_functions!();
 
 pub(super) fn evaluate(preflight: &Preflight<'_>) -> Vec<Finding> {
     let rows = FUNCTIONS.iter();
-    let mut findings: Vec<Finding> = rows
+    let findings: Vec<Finding> = rows
         .filter_map(|&(id, function)| evaluate_row(preflight, id, function))
         .collect();
-    let problems = Problems::new(preflight);
-    problems.enforce(preflight, &mut findings);
-    without_raft::adapt(preflight, &mut findings);
-    unanswered::mark(preflight, &mut findings);
-    blocked::link(preflight, &problems, &mut findings);
-
-    let scaling = Scaling::of(preflight);
-    let excused = findings
-        .into_iter()
-        .map(|it| excuse::apply(preflight, scaling.as_ref(), it));
-    let mut findings: Vec<Finding> = excused.collect();
-
-    // These findings summarize the others.
-    let answers = proposal::check(preflight, scaling.as_ref(), &findings);
-    finding::update(&mut findings, answers);
-    if read_only::applies(preflight) {
-        let has_trial = preflight.has_trial() && preflight.restart() == Restart::ByRun;
-        read_only::adapt(preflight, has_trial, &mut findings);
-    }
-    findings
+    verdict::conclude(preflight, findings)
 }
 
 /// Returns `None` if the report omits the check.

@@ -41,6 +41,7 @@ mod storage;
 mod token;
 pub(crate) mod trial;
 mod unanswered;
+mod verdict;
 mod version;
 pub(crate) mod waivers;
 mod without_raft;
