@@ -274,12 +274,8 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             // baoctl refuses to use a root token: `login` then succeeds with no capabilities, and
             // every other request fails. Report why the members could not be read, which is more
             // useful than a list of missing capabilities.
-            if let Some(why) = view.observed.membership.unknown()
-                && login.capabilities.is_empty()
-            {
-                let prefix = PortError::Forbidden(String::new()).to_string();
-                let why = why.strip_prefix(&prefix).unwrap_or(why);
-                return Err(PortError::Forbidden(why.to_owned()).into());
+            if view.observed.membership.unknown().is_some() && login.capabilities.is_empty() {
+                self.ports().nodes.membership(leader, &[]).await?;
             }
             check_token(&login, &needed)?;
         }
