@@ -296,9 +296,6 @@ pub struct PauseArgs {
     /// Maximum time to wait; exits with code 124 on timeout
     #[arg(long, requires = "wait", value_name = "DURATION", value_parser = duration::parse)]
     pub timeout: Option<Duration>,
-    // The manual of 0.8 shows this flag, which asks for what `pause` always does.
-    #[arg(long = "require-hold", hide = true)]
-    _require_hold: bool,
 }
 
 /// Arguments of `baoctl completions`.

@@ -71,8 +71,6 @@ pub(super) fn of(name: &str) -> Option<Class> {
         "yes" | "unattended" | "accept-data-loss"
         // Each printed command names its own namespace.
         | "namespace"
-        // It has no effect.
-        | "require-hold"
         // The user who pastes a command chooses its output.
         | "output" | "color" | "progress" | "quiet" | "verbose" | "help" | "version" => {
             Class::Omitted

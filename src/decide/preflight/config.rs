@@ -12,7 +12,6 @@ use crate::{
         check::{
             CheckId,
             finding::{Finding, Verdict},
-            waiver::Waiver,
         },
         config::{
             server_config::{Gap, Server, changes},
@@ -152,11 +151,7 @@ pub(super) fn for_gap(preflight: &Preflight<'_>, gap: &Gap, usual: Finding) -> F
 
 /// Why OpenBao would reject a file of the new pods, if that stops the run.
 pub(super) fn syntax_error<'a>(preflight: &Preflight<'a>) -> Option<&'a String> {
-    // Users of earlier releases waive a file that only baoctl cannot parse with this ID.
-    let is_waived = preflight
-        .run
-        .waives(&Waiver::IgnoreCheck(CheckId::WorkloadStorage));
-    if is_waived || preflight.run.abandoned.is_some() && !downtime::is_unavoidable(preflight.run) {
+    if preflight.run.abandoned.is_some() && !downtime::is_unavoidable(preflight.run) {
         return None;
     }
     preflight

@@ -17,7 +17,6 @@ use crate::{
 };
 
 /// Whether the run can do without this permission, because it is used only to verify the Services.
-/// It is optional so that Roles printed by older baoctl releases, which lack it, keep working.
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     is_used(permission)
         && (permission.resource == "services" || preflight.run.kind().replaces_pods())

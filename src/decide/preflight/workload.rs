@@ -338,8 +338,8 @@ pub(super) fn volumes(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// Whether this is the permission to list PersistentVolumeClaims, and the run is safe without it.
-/// It is optional so that the Role printed by baoctl release 001a41e, which lacks it, keeps
-/// working.
+/// A missing permission stops a run only if it could lose data or could not finish
+/// (`docs/reference/compatibility.md`).
 pub(super) fn is_optional(preflight: &Preflight<'_>, permission: &Permission) -> bool {
     lists_claims(permission) && why_claims_are_required(preflight).is_none()
 }

@@ -295,12 +295,12 @@ fn a_migration_may_hold_the_rollout_and_only_reads_from_openbao() {
 #[test]
 fn pause_fails_if_the_role_cannot_hold_the_rollout() {
     let scenario = "name: x\nto: 2.6.2\ncluster: { version: 2.6.2, strategy: chart }\n";
-    let server = Server::start("require-hold", scenario);
+    let server = Server::start("hold", scenario);
     let key = Key::new(Kind::StatefulSet, "vault", "prod");
     let now = server.world().now();
     let patch = json!({ "spec": { "updateStrategy": { "type": "RollingUpdate" } } });
     assert!(server.world().kubernetes.edit(&key, patch, "helm", now));
-    for (flags, code) in [("", 3), ("--require-hold", 3), ("--wait", 3)] {
+    for (flags, code) in [("", 3), ("--wait", 3)] {
         let account = (ClusterKind::StatefulSet, Purpose::Pause);
         let (output, _) = run_as(&server, account, &format!("pause prod -n vault {flags}"));
         assert_eq!(output.status.code(), Some(code), "{flags}: {output:?}");
