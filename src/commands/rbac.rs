@@ -361,7 +361,10 @@ impl Account {
 
 /// Returns the cluster's reference if both its name and namespace were given. A Role can then be
 /// printed offline.
-fn named(target: &TargetArgs, arguments: &RbacArgs) -> Result<Option<ClusterRef>, Error> {
+fn find_named_cluster(
+    target: &TargetArgs,
+    arguments: &RbacArgs,
+) -> Result<Option<ClusterRef>, Error> {
     let Some((namespace, name)) = target.namespace.clone().zip(arguments.cluster.clone()) else {
         return Ok(None);
     };
@@ -377,7 +380,7 @@ async fn reference(
     target: &TargetArgs,
     arguments: &RbacArgs,
 ) -> Result<ClusterRef, Error> {
-    if let Some(reference) = named(target, arguments)? {
+    if let Some(reference) = find_named_cluster(target, arguments)? {
         return Ok(reference);
     }
     let kubernetes =
@@ -393,7 +396,7 @@ async fn read(
     screen: Screen,
     arguments: &RbacArgs,
 ) -> Result<(ClusterRef, Option<Cluster>, ChartHold), Error> {
-    let typed = named(target, arguments)?;
+    let typed = find_named_cluster(target, arguments)?;
     let name = arguments.cluster.as_deref();
     let (reference, live, hold) = match (
         KubeSession::open_to_read(destinations, target, name).await,

@@ -19,8 +19,8 @@ use crate::{
     decide::facts::storage_advice,
     error::Error,
     model::{
-        chart::nested, cluster::Cluster, config::store::Store, exit_code::ExitCode, names::Pool,
-        text::yaml,
+        chart::nest_values, cluster::Cluster, config::store::Store, exit_code::ExitCode,
+        names::Pool, text::yaml,
     },
     ports::{Clock, Freshness, Inspection, Workloads as _},
     ui::{
@@ -99,7 +99,7 @@ pub(super) async fn save<C: Clock + Clone + 'static>(
         .installed_chart()
         .await
         .map_or_default(|it| it.path);
-    create(file, &nested(&path, &values)).map_err(|error| {
+    create(file, &nest_values(&path, &values)).map_err(|error| {
         Error::new(ExitCode::Usage, format!("cannot create {}", file.display()))
             .because(error)
             .hint("Rename the existing file, or choose another name")

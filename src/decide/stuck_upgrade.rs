@@ -34,7 +34,7 @@ pub(crate) fn of_recorded(observed: &Observation) -> Option<Vec<NextStep>> {
     let cluster = observed.cluster.known()?;
     Some(platform::advice::list_commands(
         observed.recorded_run()?,
-        &anonymous(cluster, observed),
+        &begin_without_user(cluster, observed),
     ))
 }
 
@@ -43,14 +43,14 @@ pub(crate) fn way_back(observed: &Observation) -> Option<WayBack> {
     let cluster = observed.cluster.known()?;
     let run = match observed.recorded_run() {
         Some(run) => run.clone(),
-        None => platform::advice::find_managers_upgrade(&anonymous(cluster, observed))?,
+        None => platform::advice::find_managers_upgrade(&begin_without_user(cluster, observed))?,
     };
     (run.from != *another_target::newest(&run)).then(|| way_back_of(&run, cluster, observed))
 }
 
 pub(crate) fn way_back_of(run: &RunRecord, cluster: &Cluster, observed: &Observation) -> WayBack {
     let mut colours = run.blue_green.iter().zip(cluster.blue_green());
-    if irreversible::shut_by(&run.from, run, observed).is_some()
+    if irreversible::find_lockout(&run.from, run, observed).is_some()
         || colours.any(|(colours, status)| status.removes_blue(&colours.green))
     {
         return WayBack::Impossible;
@@ -63,7 +63,7 @@ pub(crate) fn way_back_of(run: &RunRecord, cluster: &Cluster, observed: &Observa
     }
 }
 
-pub(crate) const fn anonymous<'a>(
+pub(crate) const fn begin_without_user<'a>(
     cluster: &'a Cluster,
     observed: &'a Observation,
 ) -> Beginning<'a> {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::observed::history::History;
 use crate::{
-    decide::facts::target_reached::at_rest_with,
+    decide::facts::target_reached::is_idle_on,
     model::{
         cluster::Cluster,
         kubernetes::workload::Pod,
@@ -44,6 +44,6 @@ impl<'a> World<'a> {
 /// version. A restart does not change the version, so its cluster also looks idle if someone just
 /// removed the lock. For a restart, this process must therefore have written the status itself.
 pub(crate) fn is_at_rest(world: &World<'_>, cluster: &Cluster) -> bool {
-    at_rest_with(cluster, &world.run.target.version.to_string())
+    is_idle_on(cluster, &world.run.target.version.to_string())
         && (world.history.completed || !world.run.is_restart())
 }

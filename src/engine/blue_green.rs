@@ -131,7 +131,7 @@ pub(super) async fn parts<K: Kube, B: BaoNodes, C: Clock>(
 /// Fills in the blue revision of a cluster that uses the blue/green strategy. The status lacks it
 /// before the first blue/green upgrade, so it is taken from the run record or from the only
 /// StatefulSet.
-pub(super) async fn named<K: Kube, B: BaoNodes, C: Clock>(
+pub(super) async fn fill_in_blue_revision<K: Kube, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     mut cluster: Cluster,
 ) -> Cluster {

@@ -107,7 +107,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
 ) -> Observation {
     let Ports { kube, nodes, clock } = ports;
     let cluster = match kube.cluster(freshness).await {
-        Ok(cluster) => blue_green::named(ports, cluster).await,
+        Ok(cluster) => blue_green::fill_in_blue_revision(ports, cluster).await,
         Err(error) => return blind(clock, error.into()),
     };
     // A chart cluster was just read from its StatefulSet and pods, and those reads update the caches.
@@ -126,7 +126,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
     );
     let (other_colour, colour_parts) = colours;
     let read = clock.monotonic();
-    let voters = there(voters);
+    let voters = require_voters(voters);
     let is_voters = |set: &Workload| voters.known().is_some_and(|voters| voters.name == set.name);
     let other_colour = other_colour.map(|other| other.filter(|set| !is_voters(set)));
     let read_replicas: Fact<Option<Workload>> = read_replicas.into();
@@ -212,7 +212,7 @@ pub(super) async fn observe_but<K: Kube, B: BaoNodes, C: Clock>(
 }
 
 /// Treats a missing voter StatefulSet as a failed read, because every cluster has one.
-fn there(voters: Result<Option<Workload>, PortError>) -> Fact<Workload> {
+fn require_voters(voters: Result<Option<Workload>, PortError>) -> Fact<Workload> {
     let missing = || PortError::NotFound("the voters' StatefulSet".to_owned());
     voters.and_then(|found| found.ok_or_else(missing)).into()
 }
@@ -226,7 +226,7 @@ async fn read_voters_again<K: Kube, C: Clock>(
     let Fact::Known(cluster) = &observed.cluster else {
         return;
     };
-    let again = there(blue_green::voters(kube, cluster, freshness).await);
+    let again = require_voters(blue_green::voters(kube, cluster, freshness).await);
     let is_there = |pod: &Pod| {
         let mut pods = again.known().into_iter().flat_map(|set| &set.pods);
         pods.any(|other| other.pod == pod.pod)

@@ -109,7 +109,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         // The progress is now stored, so a later run can resume from it. The phase and conditions
         // only inform users, so it is not an error if every attempt to write them conflicts.
         self.add(object, mode, |object, plane| {
-            status::running(object, plane, progress, now);
+            status::set_running(object, plane, progress, now);
         })
         .await
         .map(drop)
@@ -140,7 +140,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         }
         let told = self
             .add(object, WriteMode::Real, |object, plane| {
-                status::halted(object, plane, halt, at);
+                status::set_halted(object, plane, halt, at);
             })
             .await?;
         // Users must see a halt, so fail if every attempt to write the conditions conflicted.
@@ -160,7 +160,7 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
         // to have reached its target, rather than not to have started.
         let object = self.object_of(cluster).await?;
         let mut plane = Plane::Status.read(&object);
-        status::at_rest(&object, &mut plane, version, self.clock.wall());
+        status::set_idle(&object, &mut plane, version, self.clock.wall());
         let object = self.apply(&object, Plane::Status, plane, mode).await?;
         self.clear(&object, status::leftovers(&object), mode).await
     }

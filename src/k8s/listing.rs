@@ -79,7 +79,7 @@ pub(crate) async fn each_cluster(
             if let Some(chart) = chart::chart(&set) {
                 reads.push_back(async move {
                     let name = reference(&set);
-                    let cluster = chart::listed(client, &set, chart, &name).await;
+                    let cluster = chart::read_for_listing(client, &set, chart, &name).await;
                     (name, cluster)
                 });
             }

@@ -46,7 +46,7 @@ pub(crate) struct InstalledChart {
 }
 
 /// Moves the YAML `values` below the keys in `path`.
-pub(crate) fn nested(path: &[String], values: &str) -> String {
+pub(crate) fn nest_values(path: &[String], values: &str) -> String {
     path.iter().rfold(values.to_owned(), |inner, key| {
         format!("{key}:\n{}", textwrap::indent(&inner, "  "))
     })

@@ -155,7 +155,10 @@ fn facts(
     fact(
         "run",
         Tone::Notice,
-        status.run.as_ref().map(|run| unfinished(run, look)),
+        status
+            .run
+            .as_ref()
+            .map(|run| describe_unfinished(run, look)),
     );
     if let Some(colours) = &status.colours {
         fact(
@@ -166,7 +169,7 @@ fn facts(
         fact("gate", Tone::Notice, gate(colours));
     }
     if let Some(template) = &status.template {
-        let (tone, text) = followed(
+        let (tone, text) = describe_template(
             template,
             problems.iter().any(|it| it.id == ProblemId::RolloutHeld),
         );
@@ -195,7 +198,10 @@ fn facts(
     fact(
         "run by",
         Tone::Bad,
-        status.silent_driver.as_ref().map(|it| gone(it, &resumed)),
+        status
+            .silent_driver
+            .as_ref()
+            .map(|it| describe_stopped_holder(it, &resumed)),
     );
     fact(
         "operator",
@@ -213,7 +219,7 @@ fn facts(
     for problem in &status.problems {
         fact("problem", Tone::Bad, Some(problem.clone()));
     }
-    if let Some((tone, text)) = paused(status) {
+    if let Some((tone, text)) = describe_pause(status) {
         fact("paused", tone, Some(text));
     }
     fact(
@@ -292,7 +298,7 @@ fn rollback(way_back: &WayBack) -> String {
 }
 
 /// Describes an unfinished run.
-fn unfinished(run: &RunRecord, look: Look) -> String {
+fn describe_unfinished(run: &RunRecord, look: Look) -> String {
     let how = match &run.blue_green {
         None => run.order.to_string(),
         Some(_) => "blue/green".to_owned(),
@@ -307,7 +313,7 @@ fn unfinished(run: &RunRecord, look: Look) -> String {
 }
 
 /// Reports whether the pods match the pod template, and what happens to those that do not.
-fn followed(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
+fn describe_template(template: &TemplateStatus, is_held: bool) -> (Tone, String) {
     let of = template.owner.as_deref().unwrap_or("the StatefulSet");
     let behind: Vec<&str> = template.behind.iter().map(PodName::as_str).collect();
     if template.downgrades_from.is_some() {
@@ -394,7 +400,7 @@ fn raft(health: &ClusterHealth) -> (Tone, String) {
 }
 
 /// Describes a Lease holder that stopped renewing, and when it was last active.
-fn gone(driver: &SilentDriver, resumed: &str) -> String {
+fn describe_stopped_holder(driver: &SilentDriver, resumed: &str) -> String {
     format!(
         "no active process; {}{resumed} was last active {} s ago, at {}",
         driver.holder,
@@ -405,16 +411,16 @@ fn gone(driver: &SilentDriver, resumed: &str) -> String {
 
 /// Returns the `paused` row. It is shown if the operator is paused, or should be paused for an
 /// unfinished run.
-fn paused(status: &UpgradeStatus) -> Option<(Tone, String)> {
+fn describe_pause(status: &UpgradeStatus) -> Option<(Tone, String)> {
     if status.paused == Some(true) {
-        return Some((Tone::Notice, unpausing(status)));
+        return Some((Tone::Notice, describe_unpausing(status)));
     }
     let text = RunText::of(status.run.as_ref()?).missing_pause?;
     Some((Tone::Bad, text.to_owned()))
 }
 
 /// Reports that the operator is paused and, during a run, what unpausing it would do.
-fn unpausing(status: &UpgradeStatus) -> String {
+fn describe_unpausing(status: &UpgradeStatus) -> String {
     let pods: Vec<&str> = status
         .replaced_by_unpausing
         .iter()
@@ -463,9 +469,9 @@ mod tests {
             "target": { "version": "2.7.2", "image": "i", "replicas": 3, "clusterUid": "u" },
         });
         status.run = serde_json::from_value(record).expect("a record");
-        assert!(paused(&status).is_some());
+        assert!(describe_pause(&status).is_some());
         status.run.as_mut().expect("a run").target.revision = Some("prod-2".to_owned());
-        assert_eq!(paused(&status), None);
+        assert_eq!(describe_pause(&status), None);
     }
 
     #[test]

@@ -293,7 +293,7 @@
 
 - file: src/decide/operator/partition/operation_lock.rs
   rule: |
-    if let Some(hold) = safe_to_unpause::before_leaving(world) {
+    if let Some(hold) = safe_to_unpause::hold_before_leaving(world) {
         return Some(Decision::Act(hold));
     }
     if !paused {
@@ -303,7 +303,7 @@
     }
   wrong: |
     if !bugs::has(Bug::LeavesUnpaused) {
-        if let Some(hold) = safe_to_unpause::before_leaving(world) {
+        if let Some(hold) = safe_to_unpause::hold_before_leaving(world) {
             return Some(Decision::Act(hold));
         }
         if !paused {
@@ -710,7 +710,7 @@
 
 - file: src/decide/safety/checked_input.rs
   rule: |
-    disturbs && world.run.lacks_checks && leadership::followed(observed).is_some();
+    disturbs && world.run.lacks_checks && leadership::find_followed(observed).is_some();
   wrong: |
-    disturbs && world.run.lacks_checks && leadership::followed(observed).is_some()
+    disturbs && world.run.lacks_checks && leadership::find_followed(observed).is_some()
         && !bugs::has(Bug::UnknownLeaderIsRecovery);

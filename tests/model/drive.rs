@@ -5,7 +5,7 @@ use baoctl::{
         Decision,
         facts::control::is_under_way,
         observed::{broken::Broken, history::History},
-        operator::idle::unquiet,
+        operator::idle::find_activity,
         strategy,
         world::World as Given,
     },
@@ -156,7 +156,7 @@ impl Drive {
             let quiet = observed
                 .cluster
                 .known()
-                .is_some_and(|cluster| unquiet(&given, cluster).is_none());
+                .is_some_and(|cluster| find_activity(&given, cluster).is_none());
             history.operator_quiet = quiet;
         }
         let mut decision = self.ask(&run, &observed, &history);

@@ -213,7 +213,7 @@ pub(super) fn ca_of_environment(cli: BaoCli) -> Option<Result<(Vec<u8>, CaSource
     Some(bundle.map(|bundle| (bundle, CaSource { name, location })))
 }
 
-fn unreadable(name: &str, path: &Path) -> Error {
+fn explain_unreadable(name: &str, path: &Path) -> Error {
     Error::new(
         ExitCode::Usage,
         format!("cannot read {name} {}", path.display()),
@@ -221,12 +221,12 @@ fn unreadable(name: &str, path: &Path) -> Error {
 }
 
 fn read(name: &str, file: &Path) -> Result<Vec<u8>, Error> {
-    input::read_pem(file).map_err(|error| unreadable(name, file).because(error))
+    input::read_pem(file).map_err(|error| explain_unreadable(name, file).because(error))
 }
 
 pub(super) fn read_all(name: &str, directory: &Path) -> Result<Vec<u8>, Error> {
-    let entries =
-        fs::read_dir(directory).map_err(|error| unreadable(name, directory).because(error))?;
+    let entries = fs::read_dir(directory)
+        .map_err(|error| explain_unreadable(name, directory).because(error))?;
     let mut bundle = Vec::new();
     for file in entries
         .flatten()
@@ -236,7 +236,7 @@ pub(super) fn read_all(name: &str, directory: &Path) -> Result<Vec<u8>, Error> {
         bundle.extend(read(name, &file)?);
         bundle.push(b'\n');
         if bundle.len() > input::Limit::PEM.bytes() {
-            return Err(unreadable(name, directory).because(input::Limit::PEM.exceeded()));
+            return Err(explain_unreadable(name, directory).because(input::Limit::PEM.exceeded()));
         }
     }
     Ok(bundle)

@@ -3,7 +3,7 @@
 use super::{
     Guide, Seen,
     environment::{Environment, SessionOf},
-    parsed, unexpected,
+    parse_arguments, report_unexpected,
     values::APPLIED,
 };
 use crate::{
@@ -185,10 +185,10 @@ impl<E: Environment> Guide<'_, E> {
     async fn run_migration(&self, session: &SessionOf<E>, mode: Mode) -> Result<Finished, Error> {
         let command = self.typed.carry(Command::baoctl("migrate", &self.cluster));
         let command = command.args(self.typed.has("--no-trial").then_some("--no-trial"));
-        let mut cli = parsed(&command)?;
+        let mut cli = parse_arguments(&command)?;
         cli.typed.plugin.clone_from(&self.typed.plugin);
         let cli::Command::Recovery(migrate) = &cli.command else {
-            return Err(unexpected(&command));
+            return Err(report_unexpected(&command));
         };
         let Task::Repair {
             requested,
@@ -197,7 +197,7 @@ impl<E: Environment> Guide<'_, E> {
             ..
         } = migrate.task()
         else {
-            return Err(unexpected(&command));
+            return Err(report_unexpected(&command));
         };
         let mut arguments = arguments.clone();
         arguments.dry_run = mode == Mode::Preview;

@@ -207,13 +207,13 @@ pub(super) async fn run_in(
     })
 }
 
-fn parsed(command: &Command) -> Result<Cli, Error> {
+fn parse_arguments(command: &Command) -> Result<Cli, Error> {
     let words = [&command.program].into_iter().chain(&command.args);
     let words: Vec<OsString> = words.map(Into::into).collect();
-    Cli::of(&words).map_err(|error| unexpected(command).because(error))
+    Cli::of(&words).map_err(|error| report_unexpected(command).because(error))
 }
 
-fn unexpected(command: &Command) -> Error {
+fn report_unexpected(command: &Command) -> Error {
     Error::new(ExitCode::Usage, format!("cannot run `{command}`"))
 }
 
@@ -364,7 +364,7 @@ impl<E: Environment> Guide<'_, E> {
     }
 
     fn request(&self) -> Result<Request, Error> {
-        let mut cli = parsed(&self.command())?;
+        let mut cli = parse_arguments(&self.command())?;
         cli.target.plugin.clone_from(&self.typed.plugin);
         cli.typed.plugin.clone_from(&self.typed.plugin);
         Ok(Request {

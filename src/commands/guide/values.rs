@@ -13,7 +13,7 @@ use crate::{
     error::Error,
     model::{
         advice::{command::Command, next_step::NextStep},
-        chart::{InstalledChart, TemplateOwner, helm_upgrade_to, nested},
+        chart::{InstalledChart, TemplateOwner, helm_upgrade_to, nest_values},
         check::{CheckId, finding::Verdict},
         config::server_config::Server,
         exit_code::ExitCode,
@@ -116,7 +116,7 @@ impl<E: Environment> Guide<'_, E> {
         let chart = seen.session.kubernetes.kube.installed_chart().await;
         let values = image_values(&current, &next).join("\n");
         let (action, values) = match &chart {
-            Some(chart) => ("Set this", nested(&chart.path, &values)),
+            Some(chart) => ("Set this", nest_values(&chart.path, &values)),
             None => (
                 "If a parent chart includes OpenBao, the following belongs below that \
                  dependency's name. Set this",

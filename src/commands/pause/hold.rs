@@ -1,6 +1,6 @@
 //! Holds the rollout of a chart cluster with `RollingUpdate` for the duration of a pause.
 
-use super::{TRIES, before_next_try};
+use super::{TRIES, wait_before_retry};
 use crate::{
     commands::connect::{lease_holder::driver, session::KubeSession},
     decide::assessment::{finish_rollout, is_rollout_pending},
@@ -177,7 +177,7 @@ async fn retried<T, C: Clock, F: Future<Output = Result<T, PortError>>>(
         tries += 1;
         match Box::pin(attempt()).await {
             Err(error) if error.is_transient() && tries < TRIES => {
-                before_next_try(&kubernetes.clock, &error).await;
+                wait_before_retry(&kubernetes.clock, &error).await;
             }
             result => return result,
         }

@@ -141,7 +141,7 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
         let cluster = kubernetes.cluster_to_change().await?;
         if asked.is_some() && cluster.pause_requested == asked {
             // The previous attempt succeeded, but its response was lost.
-            result.message = Some(paused(&cluster).to_owned());
+            result.message = Some(describe_pause(&cluster).to_owned());
             break cluster;
         }
         if let Some(request) = &cluster.pause_requested
@@ -178,12 +178,12 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
             .await
         {
             Ok(()) => {
-                result.message = Some(paused(&cluster).to_owned());
+                result.message = Some(describe_pause(&cluster).to_owned());
                 break cluster;
             }
             Err(error) if error.is_transient() && tries < TRIES => {
                 asked = Some(request);
-                before_next_try(&kubernetes.clock, &error).await;
+                wait_before_retry(&kubernetes.clock, &error).await;
             }
             Err(error) => return Err(error.into()),
         }
@@ -208,7 +208,7 @@ pub(super) async fn request<C: Clock + Clone + 'static>(
 }
 
 /// The message that describes the effect of a new pause.
-fn paused(cluster: &Cluster) -> &'static str {
+fn describe_pause(cluster: &Cluster) -> &'static str {
     let pause = &Conventions::of(cluster).pause;
     match cluster.run {
         Fact::Known(Some(_)) => pause.during_run,
@@ -217,7 +217,7 @@ fn paused(cluster: &Cluster) -> &'static str {
 }
 
 /// The message that describes the end of this cluster's pause.
-pub(super) fn ended(cluster: &Cluster) -> &'static str {
+pub(super) fn describe_end(cluster: &Cluster) -> &'static str {
     match cluster.paused_without_request() {
         Some(true) => "the pause has ended, but spec.paused stays true, as it was before",
         _ => Conventions::of(cluster).pause.ended,
@@ -255,7 +255,7 @@ pub(super) async fn end_lone_pause(
         None => return Ok(None),
     }
     let mut result = UpgradeResult::new(ExitCode::Ok);
-    result.message = Some(ended(&cluster).to_owned());
+    result.message = Some(describe_end(&cluster).to_owned());
     result.cluster = Some(cluster.reference);
     let document = Document::UpgradeResult(Box::new(result));
     let mut shows = reports::beside(
@@ -313,7 +313,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
             .await
         {
             Err(error) if error.is_transient() && tries < TRIES => {
-                before_next_try(&kubernetes.clock, &error).await;
+                wait_before_retry(&kubernetes.clock, &error).await;
             }
             ended => return ended.map_err(Error::from),
         }
@@ -344,7 +344,7 @@ async fn read_pending_spec<C: Clock + Clone + 'static>(
 }
 
 /// Waits if the API server was overloaded or unavailable. A conflict is retried immediately.
-async fn before_next_try<C: Clock>(clock: &C, error: &PortError) {
+async fn wait_before_retry<C: Clock>(clock: &C, error: &PortError) {
     if !matches!(error, PortError::Conflict { .. }) {
         clock.sleep(PAUSE).await;
     }

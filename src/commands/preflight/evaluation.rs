@@ -6,7 +6,6 @@ use super::{
     confirmed::covered_flag, proposal::Proposal, reading::Reading, retry::Retry, saved_snapshot,
     settings, snapshot_files::LocalFiles, unseal_test,
 };
-use crate::decide::preflight::GivenWaivers;
 use crate::{
     bao::Transport,
     commands::{
@@ -17,8 +16,8 @@ use crate::{
     decide::{
         facts::{data_version, downtime, leadership},
         preflight::{
-            self, ExistingFile, Intent, Report, Restart, TrialUse, read_only::is_read_only, record,
-            trial, waivers::Declared,
+            self, ExistingFile, GivenWaivers, Intent, Report, Restart, TrialUse,
+            read_only::is_read_only, record, trial, waivers::Declared,
         },
         run_choice::work::Run,
         safety::{irreversible, replacement},
@@ -321,7 +320,8 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         // The active server still serves if only a sidecar keeps its pod from being Ready.
         let leader = leadership::sole_claimant(&survey.observed).map(|it| it.pod.name.clone());
         let needed: Vec<_> = run.cures.iter().cloned().chain(leader).collect();
-        let pods = Some(replacement::pending(set, run, &needed)).filter(|it| !it.is_empty())?;
+        let pods =
+            Some(replacement::list_pending(set, run, &needed)).filter(|it| !it.is_empty())?;
         let read = kubernetes
             .kube
             .read_replacements(self.rollout(run, set, survey), &pods);
@@ -413,7 +413,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
         let is_optional = matches!(assignment.reason, Reason::ChangedSetting | Reason::NewImage)
             && matches!(assignment.proof, Proof::None | Proof::Image);
         if is_optional && is_denied(&self.session.kubernetes).await {
-            let skipped = trial::pending(&Err(
+            let skipped = trial::report_pending(&Err(
                 "you may not run a trial, so a standby tries the change first"
             ));
             update(&mut evaluation.findings, vec![skipped]);

@@ -29,8 +29,9 @@ pub(crate) fn check_applied(
     waivers: &[Waiver],
 ) -> Option<Finding> {
     let cluster = &reading.first.cluster.reference;
-    let warning = idle::partial_release(servers)
-        .or_else(|| idle::uncompared(cluster, &reading.evidence.pending, reading.servers()))?;
+    let warning = idle::partial_release(servers).or_else(|| {
+        idle::warn_of_uncompared(cluster, &reading.evidence.pending, reading.servers())
+    })?;
     Some(idle::into_doubt(warning, waivers))
 }
 

@@ -37,14 +37,15 @@ use super::{
     snapshot,
     trial::{self, LeaderAccess, Planned},
 };
-use crate::decide::preflight::GivenWaivers;
 use crate::{
     bao::Transport,
     cli::preflight::{FailOn, PreflightArgs, StrategyArg},
     decide::{
         assessment::assess,
         facts::storage_type,
-        preflight::{self, Intent, Restart, Subject, TrialUse, read_only::is_read_only},
+        preflight::{
+            self, GivenWaivers, Intent, Restart, Subject, TrialUse, read_only::is_read_only,
+        },
         run_choice::{
             Beginning, ColourGoal, ColourOptions, Goal,
             next::restart_to_check,
@@ -270,7 +271,7 @@ fn kept_halt(reading: &Reading, run: &Run, aim: Aim<'_>) -> Option<Finding> {
     if aim.purpose != Purpose::Check || !run.resumed || target != stored.target {
         return None;
     }
-    let refusal = unattended::kept_halt(reading.facts())?;
+    let refusal = unattended::refuse_if_still_halted(reading.facts())?;
     Some(
         Finding::fail(CheckId::ClusterUnfinishedUpgrade, refusal.message).steps(refusal.next_steps),
     )

@@ -7,7 +7,7 @@ use crate::{
         session::KubeSession,
     },
     decide::{
-        facts::pending::comparable,
+        facts::pending::find_comparable,
         run_choice::{Goal, RunChoice, work::Aim},
     },
     error::Error,
@@ -46,7 +46,7 @@ pub(crate) async fn read<C: Clock + 'static>(
     observed: &Observation,
     comparing: Comparing<'_>,
 ) -> Result<Comparison, PortError> {
-    let (cluster, set) = match comparable(observed) {
+    let (cluster, set) = match find_comparable(observed) {
         Ok(found) => found,
         Err(pending) => return Ok(pending.into()),
     };
@@ -115,7 +115,7 @@ pub(super) async fn read_for<C: Clock + 'static>(
 ) -> Result<Comparison, Error> {
     let observed = &first.observed;
     let goal = aim.goal;
-    Ok(if let Err(pending) = comparable(observed) {
+    Ok(if let Err(pending) = find_comparable(observed) {
         pending.into()
     } else if observed.recorded_run().is_some() || matches!(goal, Goal::Restart) {
         // An unfinished run must be able to continue. Its checks repeat these reads.

@@ -255,7 +255,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
     }
 
     /// The message and the next steps of a finished repair. `before` is the view that it was planned with.
-    async fn succeeded(&self, repair: &Repair, before: &View) -> (String, Vec<NextStep>) {
+    async fn describe_success(&self, repair: &Repair, before: &View) -> (String, Vec<NextStep>) {
         let cluster = &self.session.cluster;
         let hold = self.session.kubernetes.kube.chart_hold();
         if let Some(migration) = &repair.migration {
@@ -297,7 +297,7 @@ impl<T: RepairTransport, C: Clock + Clone + 'static> Invocation<'_, T, C> {
         before: &View,
         stop: &Stop,
     ) -> UpgradeResult {
-        let (message, steps) = Box::pin(self.succeeded(repair, before)).await;
+        let (message, steps) = Box::pin(self.describe_success(repair, before)).await;
         let mut result = UpgradeResult::new(ExitCode::Ok);
         // A cancellation promises no working cluster.
         if repair.goal != Goal::Cancel {

@@ -174,7 +174,7 @@ impl Admission<'_> {
         // An earlier step, such as a change to the template, can make a later command acceptable.
         let mut has_precondition = false;
         let mut has_way = false;
-        for step in steps.iter().map(|it| self.completed(it)) {
+        for step in steps.iter().map(|it| self.complete_step(it)) {
             let command = step.command.as_ref().filter(|it| changes_cluster(it));
             match command.and_then(|it| self.obstacle(it)) {
                 Some(Obstacle::Direction(steps)) => instead = steps,
@@ -191,12 +191,12 @@ impl Admission<'_> {
             }
         }
         if !has_way {
-            admitted.extend(instead.iter().map(|it| self.completed(it)));
+            admitted.extend(instead.iter().map(|it| self.complete_step(it)));
         }
         admitted
     }
 
-    fn completed(&self, step: &NextStep) -> NextStep {
+    fn complete_step(&self, step: &NextStep) -> NextStep {
         let complete = |command: Command| {
             if changes_cluster(&command) {
                 typed::with_flags(command, self.flags.iter().copied())

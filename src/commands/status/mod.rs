@@ -407,7 +407,7 @@ pub(super) async fn observe<T: Transport, C: Clock + Clone + 'static>(
     assessment.withhold_restarts();
     status.advise(assessment.permitted(&status.next_steps));
     Report {
-        unchecked: unchecked(&observed, &evidence).filter(|_| storage.is_none()),
+        unchecked: note_unchecked(&observed, &evidence).filter(|_| storage.is_none()),
         create_account: session.step_to_create_account(),
         status,
         assessment,
@@ -464,7 +464,7 @@ fn report_pending(
     });
 }
 
-fn unchecked(observed: &Observation, evidence: &Evidence) -> Option<String> {
+fn note_unchecked(observed: &Observation, evidence: &Evidence) -> Option<String> {
     if let Some((pod, _)) = evidence.reads.iter().find(|(_, it)| !it.is_complete()) {
         return Some(format!("{pod} did not complete a test read"));
     }

@@ -97,7 +97,7 @@ fn steps_after_stop(
     last: &Observation,
 ) -> Vec<NextStep> {
     let cluster = &seen.reference;
-    let undo = |step| another_target::after_revert(step, run, Some(seen));
+    let undo = |step| another_target::require_git_revert(step, run, Some(seen));
     let command = |subcommand| Command::baoctl(subcommand, cluster);
     let resume = NextStep::run("To continue", run.resume_command(cluster));
     let promote = |description| {
@@ -107,7 +107,10 @@ fn steps_after_stop(
         )
     };
     let mut next = match why {
-        StopReason::AtTheDoor => vec![resume, undo(another_target::back(run, cluster, ""))],
+        StopReason::AtTheDoor => vec![
+            resume,
+            undo(another_target::suggest_rollback(run, cluster, "")),
+        ],
         StopReason::Reached(Until::Ready) => vec![
             promote("To promote green and finish"),
             undo(NextStep::run("To remove green", command("upgrade abort"))),
@@ -117,7 +120,7 @@ fn steps_after_stop(
         }
         StopReason::Reached(_) => vec![
             promote("To remove blue and finish"),
-            undo(another_target::back(run, cluster, "")),
+            undo(another_target::suggest_rollback(run, cluster, "")),
         ],
         StopReason::HandedOver => {
             return vec![NextStep::run(

@@ -288,7 +288,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let accepts_spec = self.request.waives_pending_spec() || !leadership::is_claimed(observed);
         Box::pin(end_pause(&self.session.kubernetes, pause, accepts_spec)).await?;
         let cluster = &self.session.cluster;
-        let ended = pause::ended(cluster);
+        let ended = pause::describe_end(cluster);
         Ok(if self.request.goal.may_begin() {
             format!(
                 "{} already runs {}; {ended}",
@@ -374,7 +374,7 @@ fn report_replaced(cures: &[PodName], before: &Observation, after: &Observation,
         return;
     }
     let names: Vec<&str> = replaced.iter().map(PodName::as_str).collect();
-    let without = if leadership::followed(before).is_some() {
+    let without = if leadership::find_followed(before).is_some() {
         ""
     } else {
         "; without a leader, no snapshot could be taken"

@@ -19,7 +19,7 @@ use crate::{
         assessment::{Context, assess},
         facts::{pending::changed_key, storage_type},
         operator::reconciliation::last_error,
-        preflight::{TrialUse, idle::changed_again, missing_flags, without_change},
+        preflight::{TrialUse, idle::check_later_change, missing_flags, without_change},
         run_choice::{Goal, later_commit, next::restart_to_check, unattended},
         trial,
     },
@@ -162,7 +162,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         }
         let servers = evidence.as_ref().unwrap_or(&reading.evidence).servers();
         let unapplied = idle::check_applied(reading, servers, &waivers);
-        let changed = changed_again(observed, pending);
+        let changed = check_later_change(observed, pending);
         require(unapplied.or(changed).as_slice())?;
         Box::pin(self.check_certificates(reading, show)).await?;
         if changed_key(pending, observed).is_some() {
@@ -208,7 +208,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let observed = &reading.first.observed;
         let mut run = match restart_to_check(DriverChange::None, &reading.first.beginning()) {
             Ok(Some(run)) => run,
-            Err(refusal) if changed_again(observed, &reading.evidence.pending).is_none() => {
+            Err(refusal) if check_later_change(observed, &reading.evidence.pending).is_none() => {
                 return Err(refusal.into());
             }
             _ => return Ok(None),
@@ -228,7 +228,7 @@ impl<T: Transport, C: Clock + Clone + 'static> Upgrade<'_, T, C> {
         let has_raft = storage_type::in_use(observed, servers).is_none();
         let mut findings = missing_flags::against_next_change(&evaluation.findings, has_raft);
         unattended::sort_by_cause(&mut findings, observed);
-        let mut last = Vec::from_iter(unattended::scaling(observed));
+        let mut last = Vec::from_iter(unattended::remark_on_scaling(observed));
         last.push(NextStep::note(idle_trial::NOT_DUE));
         refusal_with(&findings, last).map_or(Ok(Some(evaluation)), Err)
     }

@@ -33,7 +33,7 @@ fn holders(server: &PodName, observed: &Observation, inventory: &Inventory) -> V
 
 /// A claim without a pod is about to disappear, and a repair retains a volume before it deletes its
 /// claim.
-fn held_by_pods<'a>(
+fn describe_holding_pods<'a>(
     observed: &Observation,
     evidence: &'a Evidence,
 ) -> Vec<(&'a PodName, &'a Claim)> {
@@ -52,7 +52,7 @@ fn held_by_pods<'a>(
 
 /// Whether a server would lose its volume if its pod stopped.
 pub(super) fn endanger_volume(observed: &Observation, evidence: &Evidence) -> bool {
-    let mut claims = held_by_pods(observed, evidence).into_iter();
+    let mut claims = describe_holding_pods(observed, evidence).into_iter();
     let is_listed = |name: &String| evidence.inventory.deleting().any(|it| it.1.name == *name);
     claims.any(|(_, it)| !is_saved(it, &evidence.inventory))
         || evidence.mounted.known().into_iter().flatten().any(|claim| {
@@ -200,7 +200,7 @@ impl Assessment {
     }
 }
 
-pub(super) fn deleting(
+pub(super) fn find_deleting(
     observed: &Observation,
     evidence: &Evidence,
     servers: &[Server],
@@ -208,7 +208,7 @@ pub(super) fn deleting(
 ) -> Option<Problem> {
     let cluster = observed.cluster.known()?;
     let inventory = &evidence.inventory;
-    let claims = held_by_pods(observed, evidence);
+    let claims = describe_holding_pods(observed, evidence);
     let mut pods: Vec<PodName> = claims.iter().map(|(pod, _)| (*pod).clone()).collect();
     pods.dedup();
     let first = pods

@@ -95,7 +95,7 @@ impl Context<'_> {
 
     fn withheld(self, name: &PodName) -> Option<Problem> {
         // A server that has lost its majority can claim to lead until its pending requests end.
-        if leadership::followed(self.observed).is_some() {
+        if leadership::find_followed(self.observed).is_some() {
             return None;
         }
         let why = held_back::reason(name, self.observed)?;

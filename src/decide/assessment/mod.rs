@@ -34,7 +34,7 @@ pub(crate) use self::{
     repair::{has_data_of, remedies},
     rollout::{finish_rollout, is_rollout_pending, take_over_rollout},
     runner::runner_problem,
-    servers::{Context, lagging, shows_symptom},
+    servers::{Context, find_lagging, shows_symptom},
     unconfirmed::withdraw_outage,
 };
 use super::{
@@ -71,7 +71,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     // A log can be outdated, so it only adds the voters that a scale-down has left without a pod.
     let has_absent = |list: &&Membership| {
         let set = own.voters.known();
-        set.is_some_and(|set| !absent_servers::listed(set, list).is_empty())
+        set.is_some_and(|set| !absent_servers::find_listed(set, list).is_empty())
     };
     let before = logged.as_ref().filter(has_absent);
     let mut health = cluster_health(own, evidence.last_members.as_ref().or(before));
@@ -92,7 +92,7 @@ pub(crate) fn assess(observed: &Observation, evidence: &Evidence) -> Assessment 
     }
     correct(&mut health, &servers, own);
     problems.extend(split.as_ref().map(clusters::problem));
-    problems.extend(claims::deleting(observed, evidence, &servers, &health));
+    problems.extend(claims::find_deleting(observed, evidence, &servers, &health));
     let storage_change = storage::pending_change(own, evidence.servers());
     let keeps_storage = storage_change.is_none();
     problems.extend(storage_change);

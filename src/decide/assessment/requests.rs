@@ -90,7 +90,7 @@ impl Context<'_> {
         matches!(pod.container, ContainerState::Running { .. })
             && !pod.terminating
             && !self.responds(&pod.pod.name)
-            && (is_alone || leadership::stalled(self.observed) == Some(pod))
+            && (is_alone || leadership::find_stalled(self.observed) == Some(pod))
     }
 
     /// Diagnoses a server that is silent because it repeats a setup that has just failed.

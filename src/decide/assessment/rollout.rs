@@ -57,7 +57,7 @@ pub(super) fn problem(observed: &Observation, hold: &ChartHold, has_raft: bool) 
         );
     }
     if set.partition().is_none() {
-        return Some(switched(cluster, set, hold, has_raft));
+        return Some(report_switched_hold(cluster, set, hold, has_raft));
     }
     let steps = if !is_idle {
         vec![NextStep::note(
@@ -86,7 +86,12 @@ pub(super) fn problem(observed: &Observation, hold: &ChartHold, has_raft: bool) 
 }
 
 /// The problem of a hold that the user has replaced with `OnDelete`.
-fn switched(cluster: &Cluster, set: &Workload, hold: &ChartHold, has_raft: bool) -> Problem {
+fn report_switched_hold(
+    cluster: &Cluster,
+    set: &Workload,
+    hold: &ChartHold,
+    has_raft: bool,
+) -> Problem {
     let reference = &cluster.reference;
     let is_pending = is_rollout_pending(set, hold);
     let mut steps = match &cluster.run {
@@ -153,7 +158,7 @@ pub(crate) fn finish_rollout(cluster: &ClusterRef, set: &Workload) -> Vec<NextSt
         .collect();
     let held = set.outdated().find(|pod| {
         pod.revision == set.current_revision
-            && pod_failure::own(pod) == Some(pod_failure::Class::CrashLoop)
+            && pod_failure::classify_server(pod) == Some(pod_failure::Class::CrashLoop)
     });
     steps.extend(held.map(|pod| {
         NextStep::note(format!(

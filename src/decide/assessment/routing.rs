@@ -28,7 +28,7 @@ const PUBLISHED: Duration = Duration::from_secs(10);
 /// Without a leader no route works, so that is the only problem.
 pub(super) fn add_problems(assessment: &mut Assessment, context: Context<'_>) {
     let observed = context.observed;
-    let Some(leader) = leadership::followed(observed).and_then(|it| observed.pod(&it)) else {
+    let Some(leader) = leadership::find_followed(observed).and_then(|it| observed.pod(&it)) else {
         return;
     };
     let services = context.evidence.services.known().into_iter().flatten();

@@ -198,7 +198,7 @@ impl Context<'_> {
             "{pod} has begun a seal migration and has not completed it, so a restart can make all \
              data unreadable"
         );
-        let rotation = leadership::followed(self.observed)
+        let rotation = leadership::find_followed(self.observed)
             .filter(|it| it != pod)
             .map(|leader| {
                 let oldest = maintenance::oldest_for_seal_migration();
@@ -264,7 +264,7 @@ impl Context<'_> {
     /// The stage of a migration in which every server is unsealed, and its next step.
     fn next_migration_step(self, assessment: &Assessment) -> Option<(String, NextStep)> {
         let set = self.observed.voters.known()?;
-        let leader = leadership::followed(self.observed)?;
+        let leader = leadership::find_followed(self.observed)?;
         let works = |pod: &PodName| {
             self.observed.pod(pod).is_some_and(|it| !it.terminating)
                 && self.observed.node(pod).is_some_and(NodeView::is_unsealed)

@@ -41,8 +41,8 @@ const RAISE_THRESHOLD: &str = "If autopilot removed it, raise dead_server_last_c
                                above the time that a restart takes";
 
 /// The standbys that have not applied everything that the leader has committed.
-pub(crate) fn lagging(observed: &Observation) -> impl Iterator<Item = &Pod> {
-    let committed = committed(observed);
+pub(crate) fn find_lagging(observed: &Observation) -> impl Iterator<Item = &Pod> {
+    let committed = find_committed(observed);
     let pods = observed.workloads().flat_map(|set| &set.pods);
     pods.filter(move |pod| {
         let node = observed.node(&pod.pod.name).filter(|it| !it.is_active());
@@ -51,8 +51,8 @@ pub(crate) fn lagging(observed: &Observation) -> impl Iterator<Item = &Pod> {
     })
 }
 
-fn committed(observed: &Observation) -> Option<u64> {
-    let leader = observed.node(&leadership::followed(observed)?)?;
+fn find_committed(observed: &Observation) -> Option<u64> {
+    let leader = observed.node(&leadership::find_followed(observed)?)?;
     leader.leader.known()?.committed_index
 }
 
@@ -64,7 +64,11 @@ pub(crate) fn shows_symptom(pod: &Pod, context: Context<'_>) -> bool {
     let Context { observed, evidence } = context;
     let is_stuck = |pod: &PodName| context.not_replicating(pod).is_some();
     match observed.node(name).and_then(|node| node.health.known()) {
-        _ if evidence.external_seal.is_some() && leadership::stalled(observed) == Some(pod) => true,
+        _ if evidence.external_seal.is_some()
+            && leadership::find_stalled(observed) == Some(pod) =>
+        {
+            true
+        }
         _ if context.infrastructure(name).is_some() => false,
         _ if pod_failure::to_blame(pod).is_some()
             || context.recent_exits(name).next().is_some() =>
@@ -72,7 +76,7 @@ pub(crate) fn shows_symptom(pod: &Pod, context: Context<'_>) -> bool {
             true
         }
         None => {
-            pod_failure::own(pod) == Some(Class::CrashLoop)
+            pod_failure::classify_server(pod) == Some(Class::CrashLoop)
                 || pod_failure::has_exited(pod)
                 || context.is_starting(name)
                 || context.may_hang_in_setup(pod)
@@ -98,11 +102,11 @@ impl<'a> Context<'a> {
             .infrastructure(name)
             .or_else(|| self.recovery_mode(name))
             .or_else(|| self.differs(name))
-            .or_else(|| self.stalled(name))
+            .or_else(|| self.find_stall(name))
             .or_else(|| self.seal_migration(name))
             .or_else(|| self.failed_setup(name))
-            .or_else(|| self.unwritable(name))
-            .or_else(|| self.by_health(name))?;
+            .or_else(|| self.find_unwritable(name))
+            .or_else(|| self.assess_health(name))?;
         // These problems are only symptoms.
         let is_symptom = matches!(
             problem.id,
@@ -173,7 +177,7 @@ impl<'a> Context<'a> {
             && pod
                 .ready_since
                 .is_some_and(|it| it.duration_since(started) > STATUS_DELAY)
-            && leadership::followed(self.observed).is_some_and(|it| it != pod.pod.name)
+            && leadership::find_followed(self.observed).is_some_and(|it| it != pod.pod.name)
     }
 
     fn recovery_mode(self, name: &PodName) -> Option<Problem> {
@@ -212,11 +216,11 @@ impl<'a> Context<'a> {
             .as_ref()
             .filter(|it| !it.reinitializes())?;
         let marker = repair.marker.as_ref()?;
-        let leader = leadership::followed(self.observed)?;
+        let leader = leadership::find_followed(self.observed)?;
         let has_marker = |pod| self.evidence.markers.get(pod)?.known().copied();
         // Another server may lack the marker only because it is behind.
         let is_comparable = marker.pod.as_ref() == Some(name)
-            || lagging(self.observed).all(|it| it.pod.name != *name);
+            || find_lagging(self.observed).all(|it| it.pod.name != *name);
         let cancel = Goal::Cancel.command(&self.observed.cluster.known()?.reference, "");
         (is_comparable && has_marker(&leader)? && !has_marker(name)?).then(|| {
             Problem::new(
@@ -233,9 +237,10 @@ impl<'a> Context<'a> {
         })
     }
 
-    fn unwritable(self, name: &PodName) -> Option<Problem> {
+    fn find_unwritable(self, name: &PodName) -> Option<Problem> {
         // The error is out of date if the server works. Its log may have been read for another reason.
-        let has_symptom = !leadership::is_claimed(self.observed) || self.by_health(name).is_some();
+        let has_symptom =
+            !leadership::is_claimed(self.observed) || self.assess_health(name).is_some();
         if !has_symptom {
             return None;
         }
@@ -254,9 +259,9 @@ impl<'a> Context<'a> {
         Some(self.because(problem, name, logged))
     }
 
-    fn stalled(self, name: &PodName) -> Option<Problem> {
+    fn find_stall(self, name: &PodName) -> Option<Problem> {
         let seal = self.evidence.external_seal.as_ref()?;
-        let pod = leadership::stalled(self.observed).filter(|it| it.pod.name == *name)?;
+        let pod = leadership::find_stalled(self.observed).filter(|it| it.pod.name == *name)?;
         let line = server_log::unfinished_setup(self.log(name))?;
         let problem = Problem::new(ProblemId::SealStalled, stall_message(pod, seal));
         Some(
@@ -266,14 +271,16 @@ impl<'a> Context<'a> {
         )
     }
 
-    fn by_health(self, name: &PodName) -> Option<Problem> {
+    fn assess_health(self, name: &PodName) -> Option<Problem> {
         let node = self.observed.node(name);
         let pod = self.observed.pod(name).filter(|pod| !pod.terminating);
         match (pod, node.and_then(|node| node.health.known())) {
-            (Some(pod), None) if pod_failure::class(pod).is_some() => Some(self.failing(pod)),
+            (Some(pod), None) if pod_failure::class(pod).is_some() => {
+                Some(self.explain_failure(pod))
+            }
             // Kubernetes reports a crash loop only later, and not while a slow start is repeated.
             (Some(pod), None) if pod_failure::has_exited(pod) && self.has_lasting_cause(name) => {
-                Some(self.exiting(name, &format!("{name} has exited")))
+                Some(self.explain_exit(name, &format!("{name} has exited")))
             }
             (Some(_), Some(health)) if !health.initialized => Some(empty(name)),
             (Some(_), Some(health))
@@ -281,7 +288,7 @@ impl<'a> Context<'a> {
             {
                 Some(self.temporary(name, health))
             }
-            (Some(_), Some(health)) if health.sealed => Some(self.sealed(name, health)),
+            (Some(_), Some(health)) if health.sealed => Some(self.explain_seal(name, health)),
             (Some(pod), Some(_)) => self
                 .cut_off(name)
                 .or_else(|| self.ahead(name))
@@ -290,7 +297,7 @@ impl<'a> Context<'a> {
                 .or_else(|| self.not_serving(name))
                 .or_else(|| self.incomplete_read(name))
                 .or_else(|| self.not_replicating(name))
-                .or_else(|| pod_failure::class(pod).map(|_| self.failing(pod)))
+                .or_else(|| pod_failure::class(pod).map(|_| self.explain_failure(pod)))
                 .or_else(|| self.non_voter(name)),
             _ => {
                 let why = absence::why(name, self.observed);
@@ -333,7 +340,7 @@ impl<'a> Context<'a> {
         };
         // A restored server reports the temporary shares until it is unsealed or restarts.
         if !self.observed.nodes.values().any(NodeView::is_unsealed) {
-            return self.sealed(name, health).steps(way_out(
+            return self.explain_seal(name, health).steps(way_out(
                 "If it rejects your keys, it holds the temporary cluster of a cancelled restore. \
                  To see how to get your data back",
             ));
@@ -346,7 +353,7 @@ impl<'a> Context<'a> {
              baoctl-ID in its Raft path",
         );
         // While this server leads, no other problem shows a way out.
-        let leads = leadership::followed(self.observed).as_ref() == Some(name);
+        let leads = leadership::find_followed(self.observed).as_ref() == Some(name);
         let problem = Problem {
             may_clear: false,
             ..Problem::new(ProblemId::Empty, message)
@@ -403,7 +410,7 @@ impl<'a> Context<'a> {
         }
     }
 
-    fn failing(self, pod: &Pod) -> Problem {
+    fn explain_failure(self, pod: &Pod) -> Problem {
         let name = &pod.pod.name;
         let message = format!("pod {name} cannot start: {}", pod_state::state(pod));
         if pod_failure::has_unbound_claim(pod) {
@@ -415,10 +422,10 @@ impl<'a> Context<'a> {
                 self.kubectl("describe pvc"),
             )]);
         }
-        if pod_failure::own(pod) != Some(Class::CrashLoop) {
+        if pod_failure::classify_server(pod) != Some(Class::CrashLoop) {
             return Problem::new(ProblemId::StartFailing, message).steps([self.details(name)]);
         }
-        self.exiting(name, &message)
+        self.explain_exit(name, &message)
     }
 
     /// Whether the server's log shows a failure of its seal or of a plugin.
@@ -437,7 +444,7 @@ impl<'a> Context<'a> {
         })
     }
 
-    fn exiting(self, name: &PodName, message: &str) -> Problem {
+    fn explain_exit(self, name: &PodName, message: &str) -> Problem {
         // The kubelet keeps one stopped container, which is the current one until it restarts.
         let is_current = (self.observed.pod(name))
             .is_some_and(|it| matches!(it.container, ContainerState::Terminated { .. }));
@@ -468,7 +475,7 @@ impl<'a> Context<'a> {
         self.because(problem, name, logged)
     }
 
-    fn sealed(self, name: &PodName, health: &Health) -> Problem {
+    fn explain_seal(self, name: &PodName, health: &Health) -> Problem {
         if let Some(keys) = health.keys {
             let given = keys.given;
             let needed = keys.needed;
@@ -580,7 +587,7 @@ impl<'a> Context<'a> {
     fn ahead(self, name: &PodName) -> Option<Problem> {
         let applied = self.observed.node(name)?.applied_index()?;
         let end = self.evidence.leader_behind.get(name)?;
-        let leader = leadership::followed(self.observed).filter(|it| it != name)?;
+        let leader = leadership::find_followed(self.observed).filter(|it| it != name)?;
         let message = format!(
             "{name} has other data than the leader: it has applied Raft index {applied}, but the \
              log of {leader} ends at {end}"
@@ -607,7 +614,7 @@ impl<'a> Context<'a> {
         let is_restoring = self.evidence.repair.iter().any(|it| it.marker.is_some());
         let has_missed = later.leader_address == before.leader_address
             && later.leader_cluster_address == before.leader_cluster_address
-            && later.applied_index? >= committed(observed)?
+            && later.applied_index? >= find_committed(observed)?
             && leader.active_for()?.as_secs() >= 10
             && !is_restoring;
         if !has_missed {
@@ -628,8 +635,8 @@ impl<'a> Context<'a> {
 
     fn not_replicating(self, name: &PodName) -> Option<Problem> {
         let applied = self.observed.node(name)?.applied_index()?;
-        let committed = committed(self.observed)?;
-        let leader = leadership::followed(self.observed)?;
+        let committed = find_committed(self.observed)?;
+        let leader = leadership::find_followed(self.observed)?;
         let is_stuck = *self.evidence.applied_later.get(name)? == applied && applied < committed;
         (is_stuck && !members::is_removed(name, self.observed)).then(|| {
             let message = format!(

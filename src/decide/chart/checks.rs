@@ -69,7 +69,7 @@ pub(crate) fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
             "Change server.updateStrategyType separately, while every pod matches the template",
         ),
         _ if preflight.intent.subject.is_proposed() && partition < ALL_PODS => {
-            unheld(preflight, has_new_template)
+            warn_of_unheld_rollout(preflight, has_new_template)
         }
         _ if preflight.resuming || preflight.intent.subject.is_proposed() => {
             Finding::pass(ID, "RollingUpdate, held with the partition")
@@ -103,7 +103,7 @@ pub(crate) fn strategy(preflight: &Preflight<'_>, set: &Workload) -> Finding {
 }
 
 /// The finding of a proposed template that Kubernetes would roll out at once.
-fn unheld(preflight: &Preflight<'_>, has_new_template: bool) -> Finding {
+fn warn_of_unheld_rollout(preflight: &Preflight<'_>, has_new_template: bool) -> Finding {
     let warning = Finding::warn(
         CheckId::ChartStrategy,
         "the StatefulSet uses RollingUpdate, and the rollout is not held",
@@ -170,7 +170,7 @@ fn not_overruled(preflight: &Preflight<'_>, owner: Option<&TemplateOwner>) -> Fi
 /// Counts the outdated pods, and warns if some pods already run the new template before the run
 /// starts. That happens if a pod was deleted after the template changed. Such a pod may even be the
 /// leader (`docs/facts/chart.md` H2).
-pub(crate) fn behind(preflight: &Preflight<'_>, set: &Workload) -> Finding {
+pub(crate) fn count_outdated(preflight: &Preflight<'_>, set: &Workload) -> Finding {
     const ID: CheckId = CheckId::ChartBehind;
     if preflight.run.template_image == Some(TemplateImage::Pending) {
         return Finding::pass(

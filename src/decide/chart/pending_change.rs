@@ -158,7 +158,7 @@ fn select_for_labels(
         )),
         _ => Work::Relabel(Relabeling {
             pods: pending.labels(),
-            leader: leadership::followed(beginning.observed),
+            leader: leadership::find_followed(beginning.observed),
             run,
         }),
     }

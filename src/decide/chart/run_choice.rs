@@ -176,12 +176,12 @@ fn refuse_operator_command(
                 run.from
             ));
             match run.abandoned {
-                Some(_) => refusal.steps(another_target::forward(run, cluster)),
+                Some(_) => refusal.steps(another_target::suggest_finishing(run, cluster)),
                 None => refusal.run("To finish the upgrade", run.resume_command(cluster)),
             }
         }
-        Some(run) => refusal.steps([another_target::after_revert(
-            another_target::back(run, cluster, ""),
+        Some(run) => refusal.steps([another_target::require_git_revert(
+            another_target::suggest_rollback(run, cluster, ""),
             run,
             Some(beginning.cluster),
         )]),

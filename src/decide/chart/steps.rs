@@ -73,7 +73,7 @@ fn steps_before_replacement(world: &World<'_>, cluster: &Cluster) -> Option<Deci
             Decision::Halt(record_removed())
         });
     }
-    if let Some(decision) = changed_record::decided_by(world, cluster) {
+    if let Some(decision) = changed_record::stop_if_changed(world, cluster) {
         return Some(decision);
     }
     if let Some(what) = describe_target_change(world, voters) {

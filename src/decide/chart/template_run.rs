@@ -257,7 +257,7 @@ pub(crate) fn retarget(
             run.id, run.from, target.version
         ))
         .steps([beginning.step_to_change_image(newest)]);
-        let is_shut = irreversible::shut_by(&run.from, run, beginning.observed).is_some();
+        let is_shut = irreversible::find_lockout(&run.from, run, beginning.observed).is_some();
         return Err(if is_shut {
             refusal
         } else {

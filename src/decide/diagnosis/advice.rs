@@ -187,7 +187,7 @@ impl Halted<'_> {
             ]);
             return steps;
         }
-        if self.kept_by_rollback().is_none() {
+        if self.replace_kept_server().is_none() {
             steps.extend(self.repair());
         }
         steps.extend(self.no_old_leader());
@@ -378,8 +378,8 @@ impl Halted<'_> {
                 then(Vec::from_iter(pod.map(|it| promotion(it, members))), THEN)
             }
             HaltReason::BeyondTheDoor | HaltReason::NoWayBack => {
-                let mut steps = another_target::forward(run, cluster);
-                if irreversible::shut_by(&run.from, run, observed).is_some() {
+                let mut steps = another_target::suggest_finishing(run, cluster);
+                if irreversible::find_lockout(&run.from, run, observed).is_some() {
                     steps.extend(restore_path::next_steps(
                         &run.from,
                         run.snapshot.as_ref(),
@@ -391,7 +391,7 @@ impl Halted<'_> {
             }
             HaltReason::HookFailed => vec![
                 self.to_resume("Fix what the hook found, then run it again"),
-                another_target::after_revert(
+                another_target::require_git_revert(
                     self.baoctl("To remove green instead", "upgrade abort"),
                     run,
                     observed.cluster.known(),
@@ -552,7 +552,7 @@ impl Halted<'_> {
             observed,
             ..
         } = *self;
-        let kept = self.kept_by_rollback();
+        let kept = self.replace_kept_server();
         let is_open = run.kind().replaces_pods()
             && (kept.is_some() || irreversible::may_have_led(run, observed).is_some());
         if halt.reason == HaltReason::NoLeader && run.abandoned.is_some() && is_open {
@@ -561,7 +561,7 @@ impl Halted<'_> {
                  can lead again, and the rollback cannot finish",
                 run.from
             ));
-            let forward = another_target::forward(run, self.cluster);
+            let forward = another_target::suggest_finishing(run, self.cluster);
             return kept
                 .into_iter()
                 .flatten()
@@ -599,7 +599,7 @@ impl Halted<'_> {
     }
 
     /// The steps that replace a crashing server which the rollback of an irreversible upgrade keeps.
-    fn kept_by_rollback(&self) -> Option<[NextStep; 2]> {
+    fn replace_kept_server(&self) -> Option<[NextStep; 2]> {
         let run = self.run;
         let name = self.halt.pod.as_ref()?;
         let pod = self.observed.pod(name)?;
@@ -665,7 +665,7 @@ impl Halted<'_> {
             && !is_unrecorded(observed);
         let is_denied = halt.reason == HaltReason::Denied && self.is_at_point_of_no_return();
         let status = observed.cluster.known().and_then(|it| it.blue_green());
-        let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some()
+        let is_too_late = irreversible::find_lockout(&run.from, run, observed).is_some()
             || (run.blue_green.as_ref().zip(status))
                 .is_some_and(|(colours, status)| status.removes_blue(&colours.green));
         // Without a leader, a rollback may replace only a pod that is failing because of its image.
@@ -686,8 +686,8 @@ impl Halted<'_> {
             ""
         };
         ((is_about_a_pod || is_about_green || is_rejected || is_denied) && is_possible)
-            .then(|| another_target::back(run, self.cluster, when))
-            .map(|step| another_target::after_revert(step, run, observed.cluster.known()))
+            .then(|| another_target::suggest_rollback(run, self.cluster, when))
+            .map(|step| another_target::require_git_revert(step, run, observed.cluster.known()))
     }
 
     /// The read-only commands that help to find the cause.

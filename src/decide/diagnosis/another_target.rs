@@ -84,7 +84,7 @@ pub(crate) fn to_corrected_spec(run: &RunRecord, observed: &Observation) -> Opti
 }
 
 /// The `upgrade rolling --to` command for `version`, with `--set-image` if the run uses it.
-fn rolling(run: &RunRecord, cluster: &ClusterRef, version: &Version) -> Command {
+fn build_rolling_command(run: &RunRecord, cluster: &ClusterRef, version: &Version) -> Command {
     let set_image = run.template_image.map(|_| "--set-image");
     Command::baoctl("upgrade rolling", cluster)
         .args(set_image)
@@ -102,7 +102,7 @@ pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextS
         let description = "To use another image, change it in the template, then run";
         return NextStep::run(description, run.resume_command(cluster));
     }
-    let command = rolling(run, cluster, &run.target.version).words("--image IMAGE");
+    let command = build_rolling_command(run, cluster, &run.target.version).words("--image IMAGE");
     NextStep::run(
         "To continue with another image",
         command.words(run.verify_flag()),
@@ -111,7 +111,7 @@ pub(crate) fn with_another_image(run: &RunRecord, cluster: &ClusterRef) -> NextS
 
 /// The step that rolls the run back. The text in `when`, such as " after the fix", is appended to
 /// "To roll back" in the step's description.
-pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
+pub(crate) fn suggest_rollback(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextStep {
     let from = &run.from;
     if is_template_the_users(run) {
         let description = format!(
@@ -123,7 +123,7 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
     // `upgrade rollback` could be refused on a Helm chart cluster, or after a take-over that is not
     // recorded yet. In those cases, suggest `upgrade rolling --to` instead.
     let command = if run.blue_green.is_none() && (run.template_image.is_some() || run.took_over) {
-        rolling(run, cluster, from)
+        build_rolling_command(run, cluster, from)
     } else {
         Command::baoctl("upgrade rollback", cluster)
     };
@@ -131,7 +131,11 @@ pub(crate) fn back(run: &RunRecord, cluster: &ClusterRef, when: &str) -> NextSte
 }
 
 /// Prefixes a step that undoes the run, if a GitOps tool would otherwise apply the target again.
-pub(crate) fn after_revert(step: NextStep, run: &RunRecord, cluster: Option<&Cluster>) -> NextStep {
+pub(crate) fn require_git_revert(
+    step: NextStep,
+    run: &RunRecord,
+    cluster: Option<&Cluster>,
+) -> NextStep {
     let would_reapply = |it: &Cluster| !is(&it.spec.version, &run.from) && it.is_synced_from_git();
     if !cluster.is_some_and(would_reapply) {
         return step;
@@ -147,7 +151,7 @@ pub(crate) fn after_revert(step: NextStep, run: &RunRecord, cluster: Option<&Clu
 }
 
 /// The step that abandons a rollback and finishes the upgrade. Empty if the run is not a rollback.
-pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
+pub(crate) fn suggest_finishing(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
     let step = |left: &Version| {
         if is_template_the_users(run) {
             let description = format!(
@@ -157,7 +161,7 @@ pub(crate) fn forward(run: &RunRecord, cluster: &ClusterRef) -> Vec<NextStep> {
         }
         let command = match run.blue_green {
             Some(_) => Command::baoctl("upgrade bluegreen", cluster).flag("--to", left),
-            None => rolling(run, cluster, left),
+            None => build_rolling_command(run, cluster, left),
         };
         NextStep::run("To finish the upgrade", command)
     };
@@ -175,15 +179,16 @@ pub(crate) fn requested_rollback(
     let is_back = run.kind().target_source() == TargetSource::Spec
         && run.from != run.target.version
         && is(asked, &run.from);
-    let is_open = irreversible::shut_by(&run.from, run, observed).is_none();
-    (is_back && is_open).then(|| back(run, cluster, " to the version that the spec now names"))
+    let is_open = irreversible::find_lockout(&run.from, run, observed).is_none();
+    (is_back && is_open)
+        .then(|| suggest_rollback(run, cluster, " to the version that the spec now names"))
 }
 
 /// Describes what to do before resuming a run whose target was changed outside baoctl.
 pub(crate) fn resume_condition(run: &RunRecord, observed: &Observation) -> String {
     let asked = observed.cluster.known();
     let asked = asked.and_then(|cluster| cluster.spec.version.parse().ok());
-    let can_lead = |version: &Version| irreversible::shut_by(version, run, observed).is_none();
+    let can_lead = |version: &Version| irreversible::find_lockout(version, run, observed).is_none();
     let newest = newest(run);
     let from = &run.from;
     if run.kind().target_source() == TargetSource::Spec {

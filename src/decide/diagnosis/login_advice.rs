@@ -20,7 +20,7 @@ pub(crate) fn steps(failure: &LoginFailure) -> Vec<NextStep> {
             }
             NoJwt::Invalid => "Check --jwt-file, --service-account and --jwt-audience",
         })],
-        LoginFailure::Refused { cause, attempt, .. } => after_refusal(*cause, attempt),
+        LoginFailure::Refused { cause, attempt, .. } => explain_refusal(*cause, attempt),
     };
     steps.push(NextStep::note(
         "To use a token instead of this login, pass --token-file FILE",
@@ -70,14 +70,17 @@ pub(crate) fn for_own_account(failure: &LoginFailure, user: &str) -> Option<Vec<
             "If the method has another path, pass --auth-mount instead",
         ),
         Refusal::NoRole => (2, "If the role has another name, pass --auth-role instead"),
-        _ => return Some(after_refusal(*cause, attempt)),
+        _ => return Some(explain_refusal(*cause, attempt)),
     };
     let set_up = set_up.into_iter().skip(first);
     let set_up = set_up.map(|(description, command)| NextStep::run(description, command));
     Some(set_up.chain([NextStep::note(other)]).collect())
 }
 
-fn after_refusal(cause: Refusal, LoginAttempt { path, role, .. }: &LoginAttempt) -> Vec<NextStep> {
+fn explain_refusal(
+    cause: Refusal,
+    LoginAttempt { path, role, .. }: &LoginAttempt,
+) -> Vec<NextStep> {
     let read_role = Command::new("bao", "read").arg(format!("{path}/role/{role}"));
     let read_config = Command::new("bao", "read").arg(format!("{path}/config"));
     let (inspection, command, fix) = match cause {

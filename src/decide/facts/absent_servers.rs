@@ -34,7 +34,7 @@ pub(crate) fn pod_of(peer: &Peer, set: &Workload) -> Option<PodName> {
 }
 
 /// The pods beyond the replica count that are voters in this list.
-pub(crate) fn listed(set: &Workload, members: &Membership) -> Vec<PodName> {
+pub(crate) fn find_listed(set: &Workload, members: &Membership) -> Vec<PodName> {
     let pods = members.voters().filter_map(|it| pod_of(it, set));
     pods.filter(|it| it.ordinal_in(&set.name) >= Some(set.replicas))
         .collect()
@@ -95,7 +95,7 @@ pub(crate) fn scale_back(
     let cluster = observed.cluster.known()?;
     let set = observed.voters.known()?;
     let mut pods = voters(set, inventory, members);
-    pods.extend(members.into_iter().flat_map(|it| listed(set, it)));
+    pods.extend(members.into_iter().flat_map(|it| find_listed(set, it)));
     let last = pods
         .iter()
         .filter_map(|it| it.ordinal_in(&set.name))

@@ -10,7 +10,7 @@ use crate::model::{
 };
 
 /// The image of each pod whose server responded, with the version that it reported.
-fn reported(observed: &Observation) -> impl Iterator<Item = (&str, &Version)> {
+fn list_reported(observed: &Observation) -> impl Iterator<Item = (&str, &Version)> {
     let pods = observed.workloads().flat_map(|workload| &workload.pods);
     pods.filter_map(|pod| {
         let version = observed.node(&pod.pod.name).and_then(NodeView::version)?;
@@ -18,17 +18,18 @@ fn reported(observed: &Observation) -> impl Iterator<Item = (&str, &Version)> {
     })
 }
 
-fn tagged(image: &str) -> Option<Version> {
+fn parse_tag(image: &str) -> Option<Version> {
     tag(image)?.parse().ok()
 }
 
 /// The version that the image's tag states, without a vendor suffix. Returns `None` if the tag is
 /// not a reliable indication of the OpenBao version.
 pub(crate) fn by_tag(image: &str, observed: &Observation) -> Option<Version> {
-    let version = tagged(image)?;
-    let related = reported(observed).filter(|(other, _)| repository(other) == repository(image));
+    let version = parse_tag(image)?;
+    let related =
+        list_reported(observed).filter(|(other, _)| repository(other) == repository(image));
     let related: Vec<(Version, &Version)> = related
-        .filter_map(|(other, runs)| Some((tagged(other)?, runs)))
+        .filter_map(|(other, runs)| Some((parse_tag(other)?, runs)))
         .collect();
     // If a running image from this repository reports another release than its tag, the
     // repository's tags are not OpenBao versions.
@@ -61,7 +62,7 @@ pub(crate) fn contradiction(
     observed: &Observation,
 ) -> Option<Version> {
     let stated = by_tag(image, observed)?;
-    let has_suffix = tagged(image)?.vendor_suffix().is_some();
+    let has_suffix = parse_tag(image)?.vendor_suffix().is_some();
     let fits = stated == *version || has_suffix && stated == version.release();
     (!fits).then_some(stated)
 }
@@ -70,8 +71,9 @@ pub(crate) fn contradiction(
 /// a digest or a version tag, because a tag such as `latest` can resolve to another image at the
 /// next pull.
 pub(crate) fn by_server<'a>(image: &str, observed: &'a Observation) -> Option<&'a Version> {
-    let is_fixed = image.contains('@') || tagged(image).is_some();
-    reported(observed).find_map(|(other, version)| (is_fixed && other == image).then_some(version))
+    let is_fixed = image.contains('@') || parse_tag(image).is_some();
+    list_reported(observed)
+        .find_map(|(other, version)| (is_fixed && other == image).then_some(version))
 }
 
 /// The version in an image: the one that a server with this image reports, or else the one in its tag.

@@ -69,8 +69,8 @@ pub fn nobody_leads_but_for(observed: &Observation, workload: &Workload, pod: &P
 /// Returns a blocker if the voters cannot be read, or if there is no leader, more than one, or no
 /// agreement.
 pub fn leader(observed: &Observation) -> Result<Leader<'_>, Blocker> {
-    agreed(observed, &[])
-        .or_else(|dispute| agreed(observed, &former_members(observed)).or(Err(dispute)))
+    find_agreed(observed, &[])
+        .or_else(|dispute| find_agreed(observed, &former_members(observed)).or(Err(dispute)))
 }
 
 /// The running servers of the claimant's cluster that its Raft configuration no longer lists.
@@ -104,7 +104,7 @@ pub(crate) fn may_have_split_from(pod: &PodName, observed: &Observation) -> bool
     list.peers.len() < quorum(replicas) && !leaders.any(|it| list.peer(&it).is_some())
 }
 
-fn agreed<'a>(observed: &'a Observation, former: &[PodName]) -> Result<Leader<'a>, Blocker> {
+fn find_agreed<'a>(observed: &'a Observation, former: &[PodName]) -> Result<Leader<'a>, Blocker> {
     let workload = observed.voters.known().ok_or_else(|| Blocker::Unseen {
         what: "the voters".to_owned(),
         why: observed.voters.unknown().unwrap_or_default().to_owned(),
@@ -148,7 +148,7 @@ fn agreed<'a>(observed: &'a Observation, former: &[PodName]) -> Result<Leader<'a
 /// [`leader`], this ignores a dissenting minority. A server that is cut off keeps naming the
 /// previous leader, which is a reason to delay actions but is not an outage.
 #[must_use]
-pub fn followed(observed: &Observation) -> Option<PodName> {
+pub fn find_followed(observed: &Observation) -> Option<PodName> {
     match leader(observed) {
         Ok(leader) => Some(leader.pod.pod.name.clone()),
         Err(Blocker::LeaderDisputed {
@@ -303,7 +303,7 @@ pub(crate) fn is_unknown(observed: &Observation) -> bool {
 }
 
 /// The running server that a standby names as leader, if it does not respond and no other leads.
-pub(crate) fn stalled(observed: &Observation) -> Option<&Pod> {
+pub(crate) fn find_stalled(observed: &Observation) -> Option<&Pod> {
     let answer = |pod: &Pod| observed.node(&pod.pod.name)?.leader.known();
     let mut named = observed
         .candidates_for_leader()
@@ -368,9 +368,12 @@ mod tests {
         let mut world = Example::three("2.6.2");
         world.names_leader(2, 1);
         assert!(leader(&world.observed).is_err());
-        assert_eq!(followed(&world.observed), Some(PodName("prod-0".into())));
+        assert_eq!(
+            find_followed(&world.observed),
+            Some(PodName("prod-0".into()))
+        );
         world.names_leader(1, 2);
-        assert_eq!(followed(&world.observed), None, "only one of three");
+        assert_eq!(find_followed(&world.observed), None, "only one of three");
     }
 
     #[test]

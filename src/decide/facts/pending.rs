@@ -47,7 +47,7 @@ fn change(difference: &Difference, observed: &Observation) -> PendingChange {
 }
 
 /// The cluster and its StatefulSet, or the pending change if their pods cannot be compared.
-pub(crate) fn comparable(observed: &Observation) -> Result<(&Cluster, &Workload), Pending> {
+pub(crate) fn find_comparable(observed: &Observation) -> Result<(&Cluster, &Workload), Pending> {
     match (observed.with_user_template(), observed.voters.known()) {
         (Some(cluster), Some(set)) if set.is_observed() => Ok((cluster, set)),
         (None, _) if observed.cluster.known().is_some() => Err(Pending::UnderOperator),

@@ -79,7 +79,7 @@ pub(crate) fn class(pod: &Pod) -> Option<Class> {
     if pod.unschedulable.is_some() {
         return Some(Class::Unschedulable);
     }
-    own(pod)
+    classify_server(pod)
         .or_else(|| to_blame(pod).and_then(of_other))
         .or_else(|| from_events(pod).map(|(class, _)| class))
 }
@@ -87,7 +87,7 @@ pub(crate) fn class(pod: &Pod) -> Option<Class> {
 /// Whether the pod's server has never started because its image cannot be pulled.
 #[must_use]
 pub(crate) fn never_ran(pod: &Pod) -> bool {
-    own(pod) == Some(Class::Image) && pod.restarts == 0
+    classify_server(pod) == Some(Class::Image) && pod.restarts == 0
 }
 
 /// Whether a server has exited in this pod and is not ready again. Kubernetes reports a crash loop
@@ -133,7 +133,7 @@ pub(crate) fn has_unbound_claim(pod: &Pod) -> bool {
 
 /// Classifies a failure of the OpenBao container only.
 #[must_use]
-pub(crate) fn own(pod: &Pod) -> Option<Class> {
+pub(crate) fn classify_server(pod: &Pod) -> Option<Class> {
     if pod.terminating || pod.ready {
         return None;
     }
@@ -144,14 +144,15 @@ pub(crate) fn own(pod: &Pod) -> Option<Class> {
 /// container keeps exiting. A configuration error, such as a missing Secret, does not count.
 #[must_use]
 pub(crate) fn new_template_may_fix(pod: &Pod) -> bool {
-    pod.unschedulable.is_none() && matches!(own(pod), Some(Class::Image | Class::CrashLoop))
+    pod.unschedulable.is_none()
+        && matches!(classify_server(pod), Some(Class::Image | Class::CrashLoop))
 }
 
 /// The init container or sidecar that keeps the pod from being Ready. A failed container is
 /// preferred over one that is only not ready.
 #[must_use]
 pub(crate) fn to_blame(pod: &Pod) -> Option<&OtherContainer> {
-    if pod.ready || pod.terminating || own(pod).is_some() {
+    if pod.ready || pod.terminating || classify_server(pod).is_some() {
         return None;
     }
     let others = || pod.other_containers.iter();
@@ -217,7 +218,7 @@ pub(crate) fn curable_voter(observed: &Observation) -> Option<&Pod> {
         .iter()
         .filter(|it| it.ready && !it.terminating)
         .count();
-    let may_stop = set.replicas == 1 || leadership::followed(observed)? != pod.pod.name;
+    let may_stop = set.replicas == 1 || leadership::find_followed(observed)? != pod.pod.name;
     (ready + 1 == set.replicas as usize && pod.image == set.image && may_stop).then_some(pod)
 }
 

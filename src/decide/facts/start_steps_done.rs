@@ -10,13 +10,13 @@ use crate::model::{
 };
 
 /// Whether the cluster resource was observed and satisfies `what`.
-pub(crate) fn seen(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) -> bool {
+pub(crate) fn is_cluster(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) -> bool {
     observed.cluster.known().is_some_and(what)
 }
 
 /// Whether the run holds the operation lock.
 pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
-    seen(observed, |cluster| {
+    is_cluster(observed, |cluster| {
         let lock = cluster.lock();
         lock.is_some_and(|lock| lock.holder == run.holder())
     })
@@ -25,7 +25,7 @@ pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
 /// Whether the record stored in the cluster equals `run`, and the operator is paused if the run
 /// requires that.
 pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
-    seen(observed, |cluster| {
+    is_cluster(observed, |cluster| {
         let stored = cluster.run.known().and_then(Option::as_ref);
         !run.is_unpaused(cluster) && stored == Some(run)
     })
@@ -46,7 +46,7 @@ pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
 
 /// Whether the cluster is known to have no run record.
 pub(crate) fn is_unrecorded(observed: &Observation) -> bool {
-    seen(observed, |cluster| cluster.run == Fact::Known(None))
+    is_cluster(observed, |cluster| cluster.run == Fact::Known(None))
 }
 
 /// Whether the spec declares the run's target version and image.

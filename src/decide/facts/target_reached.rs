@@ -12,7 +12,7 @@ use crate::{
 /// version, and the status has no `upgrade` field, and no lock but a backup's. Without `upgrade`, no
 /// stale upgrade error can remain (`docs/facts/operator.md` P6).
 #[must_use]
-pub fn at_rest_with(cluster: &Cluster, version: &str) -> bool {
+pub fn is_idle_on(cluster: &Cluster, version: &str) -> bool {
     let same = |text: &str| {
         text == version
             || matches!(

@@ -98,8 +98,8 @@ impl OutageWatch {
             _ => pod_failure::has_exited(pod).then_some(Failing::ToStart),
         });
         // A crash loop shows a failure even if baoctl does not know the error.
-        let is_unexplained =
-            cause.is_none() && pod_failure::own(pod) == Some(pod_failure::Class::CrashLoop);
+        let is_unexplained = cause.is_none()
+            && pod_failure::classify_server(pod) == Some(pod_failure::Class::CrashLoop);
         let failing = failing.or(is_unexplained.then_some(Failing::ToStart));
         self.failing.remove(&pod.pod.uid);
         self.failing

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use super::reconciliation::{has_applied, has_seen, stopping_error, unpaused};
+use super::reconciliation::{find_unpaused, has_applied, has_seen, stopping_error};
 use crate::model::{observation::Observation, operator::status::ControllerError};
 
 /// A running operator responds within a second (`docs/facts/operator.md` P19).
@@ -37,7 +37,7 @@ pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -
     let (Some(_), Some(voters)) = (observed.cluster.known(), observed.voters.known()) else {
         return after(PATIENCE, Acceptance::Unknown);
     };
-    let Some(cluster) = unpaused(observed) else {
+    let Some(cluster) = find_unpaused(observed) else {
         return Acceptance::Settled;
     };
     // A StatefulSet that baoctl has created has no record until the operator applies the spec to it.

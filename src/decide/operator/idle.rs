@@ -11,7 +11,7 @@ use crate::{
 
 /// Why the paused operator may still be working. Returns `None` if it has stopped.
 #[must_use]
-pub fn unquiet(world: &World<'_>, cluster: &Cluster) -> Option<Blocker> {
+pub fn find_activity(world: &World<'_>, cluster: &Cluster) -> Option<Blocker> {
     match &world.observed.active_jobs {
         Fact::Unknown(why) => {
             return Some(Blocker::Unseen {

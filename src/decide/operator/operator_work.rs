@@ -8,7 +8,7 @@ use crate::{
         facts::pod_failure,
         operator::{
             acceptance::SILENCE,
-            reconciliation::{has_applied, has_seen, last_error, unpaused},
+            reconciliation::{find_unpaused, has_applied, has_seen, last_error},
         },
         run_choice::{declared, declared::Stage},
     },
@@ -39,7 +39,7 @@ pub(crate) fn under_way(observed: &Observation) -> Option<OperatorWork> {
     {
         return None;
     }
-    let is_unpaused = unpaused(observed).is_some();
+    let is_unpaused = find_unpaused(observed).is_some();
     let runs = has_seen(cluster, cluster.generation);
     let work = |description, progress| OperatorWork {
         description,

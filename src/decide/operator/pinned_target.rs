@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Returns a halt if the replicas, version or image in the spec no longer match the run.
-pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Halt> {
+pub(crate) fn halt_if_changed(world: &World<'_>, cluster: &Cluster) -> Option<Halt> {
     let run = world.run;
     let halt = |what: String| Some(Halt::new(HaltReason::TargetChanged, what));
     if cluster.spec.replicas != run.target.replicas {
@@ -31,7 +31,7 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
             cluster.spec.replicas, run.target.replicas
         ));
     }
-    if let Some(what) = version_changed(run, cluster) {
+    if let Some(what) = describe_other_version(run, cluster) {
         return halt(what);
     }
     let declared = is(&cluster.spec.version, &run.target.version);
@@ -56,7 +56,7 @@ pub(crate) fn target_changed(world: &World<'_>, cluster: &Cluster) -> Option<Hal
 /// accepted. Its original version and its earlier targets are accepted only until `status.upgrade`
 /// names the current target.
 #[must_use]
-pub(crate) fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+pub(crate) fn describe_other_version(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     let version = cluster.spec.version.as_str();
     let declared = is(version, &run.target.version);
     let mut earlier = run
@@ -92,7 +92,7 @@ pub(crate) fn version_changed(run: &RunRecord, cluster: &Cluster) -> Option<Stri
 /// baoctl writes the target to the spec before it writes any phase to the status (S9). So if the
 /// status has a phase and the spec lacks the target, the spec was changed afterwards.
 #[must_use]
-pub(crate) fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
+pub(crate) fn describe_reverted_spec(run: &RunRecord, cluster: &Cluster) -> Option<String> {
     if run.abandoned.is_some() {
         return None;
     }
@@ -117,8 +117,8 @@ pub(crate) fn taken_back(run: &RunRecord, cluster: &Cluster) -> Option<String> {
 #[must_use]
 pub(crate) fn asks_for_another(run: &RunRecord, cluster: &Cluster) -> bool {
     cluster.spec.replicas != run.target.replicas
-        || version_changed(run, cluster).is_some()
-        || taken_back(run, cluster).is_some()
+        || describe_other_version(run, cluster).is_some()
+        || describe_reverted_spec(run, cluster).is_some()
         || (has_begun(run, cluster) && !is_declared(run, cluster))
 }
 
@@ -142,7 +142,11 @@ fn has_begun(run: &RunRecord, cluster: &Cluster) -> bool {
 
 /// Describes who holds the lock and, if known, why.
 #[must_use]
-pub(crate) fn lock_held(lock: &OperationLock, run: &RunRecord, cluster: &Cluster) -> String {
+pub(crate) fn describe_lock_holder(
+    lock: &OperationLock,
+    run: &RunRecord,
+    cluster: &Cluster,
+) -> String {
     let held = format!(
         "the operation lock ({}) is held by {}",
         lock.operation, lock.holder
@@ -150,6 +154,7 @@ pub(crate) fn lock_held(lock: &OperationLock, run: &RunRecord, cluster: &Cluster
     if lock.is_baoctl() {
         return held;
     }
-    let why = version_changed(run, cluster).map_or_else(String::new, |why| format!(": {why}"));
+    let why =
+        describe_other_version(run, cluster).map_or_else(String::new, |why| format!(": {why}"));
     format!("{held}, so the operator is running its own operation{why}")
 }

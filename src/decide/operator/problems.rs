@@ -3,7 +3,7 @@
 use crate::{
     decide::{
         facts::{image_version, versions::is},
-        operator::reconciliation::{is_about_image, stopping_error, unpaused},
+        operator::reconciliation::{find_unpaused, is_about_image, stopping_error},
     },
     model::{
         advice::{command::Command, next_step::NextStep},
@@ -22,7 +22,7 @@ pub(crate) fn problems(observed: &Observation) -> Vec<Problem> {
     let Some(cluster) = observed.cluster.known().filter(is_idle) else {
         return Vec::new();
     };
-    let error = unpaused(observed).and(stopping_error(observed));
+    let error = find_unpaused(observed).and(stopping_error(observed));
     let failing = error.map(operator_failing).into_iter();
     failing.chain(version_differs(cluster, observed)).collect()
 }

@@ -19,7 +19,7 @@ const OF_TARGET: [&str; 5] = [
 const NEEDS_RESTART: &str = "StorageRestartRequired";
 
 /// The cluster, if it has an operator that is not paused.
-pub(crate) fn unpaused(observed: &Observation) -> Option<&Cluster> {
+pub(crate) fn find_unpaused(observed: &Observation) -> Option<&Cluster> {
     let cluster = observed.cluster.known()?;
     (cluster.is_reconciled() && !cluster.is_paused()).then_some(cluster)
 }
@@ -45,7 +45,7 @@ pub(crate) fn stopping_error(observed: &Observation) -> Option<&ControllerError>
         is_applied != Some(true)
     } else if error.reason == ControllerError::UNNAMED {
         // The operator retries these, and a server that restarts is enough to cause one.
-        is_applied == Some(false) && unpaused(observed).is_some()
+        is_applied == Some(false) && find_unpaused(observed).is_some()
     } else {
         true
     };

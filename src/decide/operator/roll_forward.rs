@@ -26,10 +26,10 @@ pub(crate) fn reverse_rollback(
     let colours = run.blue_green.as_ref();
     let goes = colours.filter(|run| status.is_some_and(|it| it.removes_blue(&run.green)));
     let observed = beginning.observed;
-    let is_too_late = irreversible::shut_by(&run.from, run, observed).is_some();
+    let is_too_late = irreversible::find_lockout(&run.from, run, observed).is_some();
     // Without a leader, the new version may be the only one that can restore service.
     let may_be_too_late = colours.is_none()
-        && leadership::followed(observed).is_none()
+        && leadership::find_followed(observed).is_none()
         && irreversible::may_have_led(run, observed).is_some();
     if goes.is_none() && !is_too_late && !may_be_too_late {
         return None;

@@ -4,7 +4,7 @@
 use crate::{
     decide::{
         facts::{
-            downtime, leadership, start_steps_done::seen, target_reached::asks_for_target,
+            downtime, leadership, start_steps_done::is_cluster, target_reached::asks_for_target,
             versions::is_one_way,
         },
         platform,
@@ -89,7 +89,7 @@ impl<'a> Draft<'a> {
             leader,
             ..
         } = self;
-        let has_passed_it = irreversible::shut_by(&run.from, run, observed).is_some();
+        let has_passed_it = irreversible::find_lockout(&run.from, run, observed).is_some();
         let led_by_the_new = leader.is_some_and(|leader| self.is_done(leader));
         Plan {
             from: run.leaves().clone(),
@@ -176,7 +176,7 @@ impl<'a> Draft<'a> {
         let is_set = voters.is_some_and(|voters| run.target.is_image(voters.image.as_deref()));
         run.order == Order::ReverseOrdinal
             && !is_set
-            && !seen(self.observed, |cluster| asks_for_target(run, cluster))
+            && !is_cluster(self.observed, |cluster| asks_for_target(run, cluster))
             && self
                 .leader
                 .is_some_and(|leader| leader.ordinal != 0 && !runs_the_target(run, leader))

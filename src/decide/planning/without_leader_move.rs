@@ -49,7 +49,7 @@ pub(crate) fn of_cure(
     steps.push(PlanStep::says(
         "check the cluster again, and apply any remaining change".to_owned(),
     ));
-    let leader = leadership::followed(observed);
+    let leader = leadership::find_followed(observed);
     let why = "a server that does not serve comes first";
     Plan {
         waivers: run.record.waivers.clone(),

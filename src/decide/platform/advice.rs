@@ -48,7 +48,7 @@ pub(crate) fn diagnose_upgrade(
     observed: &Observation,
     assessment: &Assessment,
 ) -> Recovery {
-    let beginning = stuck_upgrade::anonymous(cluster, observed);
+    let beginning = stuck_upgrade::begin_without_user(cluster, observed);
     match cluster.platform() {
         Platform::Chart => observed.recorded_run().map_or_default(|run| Recovery {
             problems: stuck_upgrade::failing_pods(assessment).collect(),
@@ -116,7 +116,7 @@ pub(crate) fn list_replaced_by_unpausing(
 ) -> Vec<PodName> {
     match run.kind() {
         kind @ RunKind::Partition(_) if kind.uses_partition() => {
-            safe_to_unpause::replaced_by_unpausing(cluster, voters)
+            safe_to_unpause::list_exposed_pods(cluster, voters)
         }
         RunKind::Chart(_) | RunKind::Partition(_) => Vec::new(),
     }

@@ -20,7 +20,7 @@ use crate::{
 pub(crate) fn check_target(preflight: &Preflight<'_>) -> Option<Finding> {
     match preflight.run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => target::refused_by_operator(preflight),
+        RunKind::Partition(_) => target::check_spelling(preflight),
     }
 }
 
@@ -28,7 +28,7 @@ pub(crate) fn check_target(preflight: &Preflight<'_>) -> Option<Finding> {
 pub(crate) fn check_unrendered(preflight: &Preflight<'_>, usual: Finding) -> Finding {
     match preflight.run.kind() {
         RunKind::Chart(_) => usual,
-        RunKind::Partition(_) => pending_spec::or_refusal(preflight, usual),
+        RunKind::Partition(_) => pending_spec::refuse_fatal_change(preflight, usual),
     }
 }
 

@@ -37,7 +37,7 @@ pub(crate) fn keep_hold(
 ) -> Decision {
     match world.run.kind() {
         RunKind::Chart(_) => decision,
-        RunKind::Partition(_) => rollout_hold::held(world, set, pool, old, decision),
+        RunKind::Partition(_) => rollout_hold::keep_hold(world, set, pool, old, decision),
     }
 }
 
@@ -50,7 +50,7 @@ pub(crate) fn stop_other_rollout(
 ) -> Option<Action> {
     match world.run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => rollout_hold::against_a_rollout(world, set, pool, old),
+        RunKind::Partition(_) => rollout_hold::stop_rollout(world, set, pool, old),
     }
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn stop_other_rollout(
 pub(crate) fn hold_before_leaving(world: &World<'_>) -> Option<Action> {
     match world.run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => safe_to_unpause::before_leaving(world),
+        RunKind::Partition(_) => safe_to_unpause::hold_before_leaving(world),
     }
 }
 
@@ -68,7 +68,7 @@ pub(crate) fn replaces_pod_again(world: &World<'_>, set: &Workload) -> bool {
         RunKind::Chart(_) => false,
         // A restart replaces its own pods in any case, and its plan shows their changes.
         RunKind::Partition(_) => {
-            rollout_hold::old_again(world, set).any(|it| !world.run.restarts(&it.pod))
+            rollout_hold::list_outdated_again(world, set).any(|it| !world.run.restarts(&it.pod))
         }
     }
 }
@@ -93,7 +93,7 @@ pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
 pub(crate) fn find_missing_phase(world: &World<'_>, reason: UpgradingReason) -> Option<String> {
     match world.run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => shown_phase::missing(world, reason),
+        RunKind::Partition(_) => shown_phase::find_missing(world, reason),
     }
 }
 
@@ -109,6 +109,6 @@ pub(crate) fn may_show_phase_first(decision: &Decision, world: &World<'_>) -> bo
 pub(crate) fn publish_last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     match world.run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => shown_phase::last_progress(world, done),
+        RunKind::Partition(_) => shown_phase::publish_last_progress(world, done),
     }
 }

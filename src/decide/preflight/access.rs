@@ -176,7 +176,7 @@ pub(super) fn denies_downgrade(preflight: &Preflight<'_>) -> bool {
         )
 }
 
-pub(super) fn reachable(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check_reachable(preflight: &Preflight<'_>) -> Finding {
     evaluate_fact(
         CheckId::KubeReachable,
         "the API server's version",

@@ -67,7 +67,7 @@ pub(super) struct Comparison {
 /// Only a leader stores its stanzas, so only the leader's configuration shows what is stored.
 pub(super) fn compare(preflight: &Preflight<'_>) -> Option<Comparison> {
     const ID: CheckId = CheckId::ConfigAudit;
-    let leader = leadership::followed(&preflight.survey.observed)?;
+    let leader = leadership::find_followed(&preflight.survey.observed)?;
     let server = preflight
         .survey
         .evidence

@@ -24,7 +24,7 @@ const SMALL_MIB: u64 = 256;
 /// Warns about running operator Jobs, because a snapshot download blocks every step-down until it
 /// finishes (`docs/facts/openbao.md` O10). The run waits for the operator's backups, but cannot
 /// detect other downloads.
-pub(super) fn in_progress(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check_running_jobs(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::RaftSnapshotInProgress;
     let jobs = &preflight.survey.observed.active_jobs;
     evaluate_fact(ID, "the cluster's Jobs", jobs, |jobs| {
@@ -122,7 +122,7 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
     } else {
         "this upgrade is irreversible, so you can undo it only by restoring a snapshot"
     };
-    let has_no_server = is_cure && leadership::followed(&preflight.survey.observed).is_none();
+    let has_no_server = is_cure && leadership::find_followed(&preflight.survey.observed).is_none();
     match &preflight.intent.snapshot {
         _ if has_no_server && !waived && is_irreversible => {
             Finding::fail(ID, format!("{demand}, and no leader can save one")).remedy(
@@ -137,7 +137,7 @@ fn first_snapshot(preflight: &Preflight<'_>) -> Finding {
                 .map_or(file.as_path(), Path::new);
             let run = preflight.run;
             let saved = format!("will be saved to {}", file.display());
-            match irreversible::shut_by(&run.from, run, &preflight.survey.observed) {
+            match irreversible::find_lockout(&run.from, run, &preflight.survey.observed) {
                 Some(newest) => Finding::warn(
                     ID,
                     format!(
@@ -177,7 +177,7 @@ pub(super) fn space(preflight: &Preflight<'_>) -> Finding {
     let cluster = preflight.survey.observed.cluster.known();
     let mut needed = cluster.and_then(Cluster::last_backup_bytes);
     // Only a leader saves a snapshot, so a full disk must not stop the run that brings one back.
-    let has_leader = leadership::followed(&preflight.survey.observed).is_some();
+    let has_leader = leadership::find_followed(&preflight.survey.observed).is_some();
     if has_leader {
         needed = needed.or(preflight.survey.last_snapshot_bytes);
     }

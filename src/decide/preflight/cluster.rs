@@ -9,7 +9,7 @@ use crate::{
     },
 };
 
-pub(crate) fn paused_by(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(crate) fn check_pause(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: CheckId = CheckId::ClusterPausedBy;
     match &cluster.pause_requested {
         None => Finding::pass(ID, "no pause was requested"),

@@ -87,7 +87,12 @@ fn cannot_verify(preflight: &Preflight<'_>, id: CheckId, what: &str, gap: &Gap) 
     ))
 }
 
-pub(super) fn unverified(preflight: &Preflight<'_>, id: CheckId, what: &str, gap: &Gap) -> Finding {
+pub(super) fn report_unverified(
+    preflight: &Preflight<'_>,
+    id: CheckId,
+    what: &str,
+    gap: &Gap,
+) -> Finding {
     for_gap(preflight, gap, cannot_verify(preflight, id, what, gap))
 }
 

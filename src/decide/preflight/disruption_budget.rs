@@ -31,11 +31,11 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         Fact::Known(Some(allowed)) if *allowed >= 1 => {
             Finding::pass(ID, format!("allowed disruptions: {allowed}"))
         }
-        Fact::Known(Some(_)) => exhausted(preflight),
+        Fact::Known(Some(_)) => report_exhausted(preflight),
     }
 }
 
-fn exhausted(preflight: &Preflight<'_>) -> Finding {
+fn report_exhausted(preflight: &Preflight<'_>) -> Finding {
     let run = preflight.run;
     let observed = &preflight.survey.observed;
     let message = match &observed.budget {

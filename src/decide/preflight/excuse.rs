@@ -72,7 +72,7 @@ fn is_waived(preflight: &Preflight<'_>, finding: &Finding) -> bool {
                 && version::added_irreversible_step(preflight, versions).is_none()
         }
         Waivable::UnlessNewerHasLed => {
-            irreversible::shut_by(&run.target.version, run, observed).is_none()
+            irreversible::find_lockout(&run.target.version, run, observed).is_none()
         }
         Waivable::OnlyWithRaft => without_raft::storage(preflight).is_none(),
         Waivable::UnlessUnknownOnResume => {

@@ -41,7 +41,7 @@ pub(crate) fn partial_release(servers: &[Server]) -> Option<Finding> {
 }
 
 /// The warning for servers whose configuration could not be compared with the declared one.
-pub(crate) fn uncompared(
+pub(crate) fn warn_of_uncompared(
     cluster: &ClusterRef,
     pending: &Pending,
     servers: &[Server],
@@ -67,7 +67,7 @@ pub(crate) fn into_doubt(warning: Finding, waivers: &[Waiver]) -> Finding {
 }
 
 /// Fails if a server lacks a change that has arrived since the command chose its work.
-pub(crate) fn changed_again(observed: &Observation, pending: &Pending) -> Option<Finding> {
+pub(crate) fn check_later_change(observed: &Observation, pending: &Pending) -> Option<Finding> {
     let cluster = &observed.with_user_template()?.reference;
     let is_current = observed
         .voters

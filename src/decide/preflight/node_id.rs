@@ -1,16 +1,15 @@
 //! Whether each new pod gets the node ID that Raft lists for it.
 
+use super::{
+    Preflight,
+    config::{evaluate_pending, report_unverified},
+};
 use crate::{
     decide::facts::members::is_generated_id,
     model::{
         check::{CheckId, finding::Finding},
         config::server_config::Server,
     },
-};
-
-use super::{
-    Preflight,
-    config::{evaluate_pending, unverified},
 };
 
 const ID: CheckId = CheckId::RaftNodeId;
@@ -65,7 +64,7 @@ fn of_server(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         (_, None) if now.is_some() || now_is_generated => next == now,
         (_, None) => {
             let gap = running?.gap.as_ref()?;
-            return Some(unverified(
+            return Some(report_unverified(
                 preflight,
                 ID,
                 "that the node IDs stay the same",

@@ -107,7 +107,7 @@ fn connection_advice(preflight: &Preflight<'_>) -> Option<NextStep> {
     Some(step)
 }
 
-pub(super) fn unsealed(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check_unsealed(preflight: &Preflight<'_>) -> Finding {
     let finding = all_unsealed(preflight, &Problems::new(preflight));
     if finding.verdict.stops() {
         return finding.steps(connection_advice(preflight));

@@ -61,7 +61,7 @@ fn warning(preflight: &Preflight<'_>, server: &Server) -> Option<Finding> {
         let usual = Finding::warn(ID, format!("cannot verify the plugin settings: {gap}"));
         return Some(for_gap(preflight, gap, usual));
     }
-    let can_roll_back = irreversible::shut_by(&run.from, run, observed).is_none();
+    let can_roll_back = irreversible::find_lockout(&run.from, run, observed).is_none();
     if let Some(fault) = startup::next_fault(server, &run.from, observed)
         && can_roll_back
     {

@@ -32,7 +32,7 @@ fn does_trial_load_mounts(preflight: &Preflight<'_>) -> bool {
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
     let from = &preflight.run.from;
     let to = &preflight.run.target.version;
-    let dropped = dropped(preflight);
+    let dropped = list_dropped(preflight);
     let mut removed = preflight.intent.versions.removed_plugins(from, to);
     let subject = if dropped.is_empty() {
         format!("{to} no longer includes")
@@ -142,7 +142,7 @@ fn list_mounts() -> [NextStep; 2] {
 /// leave the upgrade unfinished.
 fn is_reversible(preflight: &Preflight<'_>) -> bool {
     let run = preflight.run;
-    irreversible::shut_by(&run.from, run, &preflight.survey.observed).is_none()
+    irreversible::find_lockout(&run.from, run, &preflight.survey.observed).is_none()
 }
 
 fn is_same_version(a: &str, b: &str) -> bool {
@@ -151,7 +151,7 @@ fn is_same_version(a: &str, b: &str) -> bool {
 
 /// The declared plugin versions that the new configuration omits. A new leader removes them from
 /// the catalog.
-fn dropped<'a>(preflight: &Preflight<'a>) -> BTreeSet<(&'a Plugin, &'a str)> {
+fn list_dropped<'a>(preflight: &Preflight<'a>) -> BTreeSet<(&'a Plugin, &'a str)> {
     let is_known = preflight
         .survey
         .evidence

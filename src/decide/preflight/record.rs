@@ -4,9 +4,8 @@ use std::path::{Path, PathBuf};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::GivenWaivers;
 use super::{
-    ExistingFile, Intent,
+    ExistingFile, GivenWaivers, Intent,
     waivers::{self, Declared},
 };
 use crate::{
@@ -56,7 +55,7 @@ pub(crate) fn apply_intent(
         .flags
         .extend(consent(&intent.versions, intent.one_way_limit, record));
     let is_recovery = record.is_cure() || continues_through_outage(record, observed);
-    if is_recovery && leadership::followed(observed).is_none() {
+    if is_recovery && leadership::find_followed(observed).is_none() {
         intent.snapshot = None;
     }
     if given.flags.contains(&Waiver::AcceptOneWay) && !run.resumed {
@@ -110,7 +109,7 @@ pub(crate) fn mark_checked(
         record.target.config_written_at = run.checked.config.written_at();
     }
     // A cure is chosen before the checks, so it excuses them even if its server has recovered since.
-    let had_leader = leadership::followed(&survey.observed).is_some()
+    let had_leader = leadership::find_followed(&survey.observed).is_some()
         && (!record.is_cure() || leadership::is_claimed(first));
     record.lacks_checks &= !had_leader && record.abandoned.is_none();
     run.checked.servers = survey.servers().to_vec();

@@ -131,7 +131,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
 }
 
 /// The finding without a trial. The design of a trial replaces it.
-pub(super) fn untested(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn report_untested(preflight: &Preflight<'_>) -> Finding {
     let is_rollback = preflight.run.abandoned.is_some();
     let all = if is_rollback {
         &[]

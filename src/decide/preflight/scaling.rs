@@ -291,7 +291,7 @@ impl<'a> Scaling<'a> {
         )
         .steps([self.release.apply(APPLY)])
         // Beside an unconfirmed leader, those claims may have the original cluster.
-        .steps(leadership::followed(self.observed).and_then(|_| self.cleanup()))
+        .steps(leadership::find_followed(self.observed).and_then(|_| self.cleanup()))
     }
 
     fn down(&self, what: &str) -> Steps {
@@ -299,7 +299,7 @@ impl<'a> Scaling<'a> {
             ID,
             format!("{what}, which stops voters without removing them from Raft"),
         );
-        let (Some(list), Some(leader)) = (self.members(), leadership::followed(self.observed))
+        let (Some(list), Some(leader)) = (self.members(), leadership::find_followed(self.observed))
         else {
             return Err(Box::new(refusal.remedy(
                 "The steps need a leader, a token, and a pod for every Raft member",
@@ -364,15 +364,15 @@ impl<'a> Scaling<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::{config::server_config::ServerConfig, evidence::Evidence};
     use crate::{
         decide::{assessment::assess, example::Example},
         model::{
             check::finding::Verdict,
             config::{
-                server_config::Server,
+                server_config::{Server, ServerConfig},
                 storage::{Backing, Mount},
             },
+            evidence::Evidence,
             fact::Fact,
         },
     };

@@ -2,7 +2,7 @@
 
 use super::{
     Preflight,
-    config::{evaluate_pending, for_gap, syntax_error, to_be_replaced, unverified},
+    config::{evaluate_pending, for_gap, report_unverified, syntax_error, to_be_replaced},
     doubt,
     nodes::without_key_holders,
     plugin_stanzas, seal_key,
@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// A seal that the target no longer includes must be declared as a KMS plugin.
-pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check_removed(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::VersionRemovedSeal;
     let to = &preflight.run.target.version;
     let removed = preflight
@@ -53,7 +53,7 @@ pub(super) fn removed(preflight: &Preflight<'_>) -> Finding {
                 for_gap(preflight, gap, Finding::unknown(ID, message).steps(steps))
             }
             (None, Some(gap)) if seal.is_none() || gap.is_fault() => {
-                unverified(preflight, ID, "the seal of the new pods", gap)
+                report_unverified(preflight, ID, "the seal of the new pods", gap)
             }
             (None, _) => Finding::pass(ID, format!("seal {}", seal.unwrap_or(SHAMIR))),
         }
@@ -86,7 +86,7 @@ pub(super) fn service(preflight: &Preflight<'_>) -> Finding {
 
 /// Checks that the seal's type and key stay the same. Changing the seal is a migration, in which
 /// every server is unsealed manually.
-pub(super) fn unchanged(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check_unchanged(preflight: &Preflight<'_>) -> Finding {
     platform::checks::check_unrendered(preflight, of_stanzas(preflight))
 }
 
@@ -127,7 +127,7 @@ fn of_stanzas(preflight: &Preflight<'_>) -> Finding {
 pub(super) fn type_change<'a>(preflight: &Preflight<'a>) -> Option<(&'a str, &'a str)> {
     let observed = &preflight.survey.observed;
     let servers = preflight.survey.evidence.configuration.known()?;
-    let leader = leadership::followed(observed)
+    let leader = leadership::find_followed(observed)
         .and_then(|pod| servers.iter().find(|it| it.pod == pod)?.reported_seal());
     let returns = |it: &Server| {
         leader.is_some()

@@ -85,7 +85,7 @@ fn steps(survey: &Survey, is_proposal: bool) -> Option<Vec<NextStep>> {
     let observed = &survey.observed;
     let cluster = observed.with_user_template()?;
     let server = survey.evidence.configuration.known()?.first()?;
-    let leader = leadership::followed(observed)?;
+    let leader = leadership::find_followed(observed)?;
     let name = &cluster.reference;
     let standby = observed
         .voters

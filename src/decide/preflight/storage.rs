@@ -1,5 +1,10 @@
 //! Whether the Raft data survives the replacement of each pod.
 
+use super::{
+    Preflight,
+    config::{evaluate_pending, report_unverified},
+    doubt,
+};
 use crate::model::{
     advice::command::Command,
     check::{CheckId, finding::Finding},
@@ -8,12 +13,6 @@ use crate::model::{
         storage::{Backing, DataLocation},
     },
     observation::Observation,
-};
-
-use super::{
-    Preflight,
-    config::{evaluate_pending, unverified},
-    doubt,
 };
 
 const ID: CheckId = CheckId::WorkloadStorage;
@@ -35,7 +34,7 @@ pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
         });
         let mut configs = next.chain(running);
         if let Some(gap) = configs.find_map(|config| config.gap.as_ref()) {
-            return unverified(preflight, ID, "that the Raft data survives a restart", gap);
+            return report_unverified(preflight, ID, "that the Raft data survives a restart", gap);
         }
         match servers
             .first()

@@ -147,7 +147,7 @@ pub(crate) fn proof(preflight: &Preflight<'_>, findings: &[Finding]) -> Proof {
 
 /// Whether the change has a part that only a leader sets up, so that a standby shows nothing about it.
 fn changes_setup_of_leader(preflight: &Preflight<'_>) -> bool {
-    let leader = leadership::followed(&preflight.survey.observed);
+    let leader = leadership::find_followed(&preflight.survey.observed);
     let of_leader = preflight
         .survey
         .replacements()
@@ -174,7 +174,7 @@ fn changes_setting(preflight: &Preflight<'_>) -> bool {
 }
 
 /// The finding before the trial has run. The checks themselves create nothing.
-pub(crate) fn pending(assignment: &Result<Assignment, &str>) -> Finding {
+pub(crate) fn report_pending(assignment: &Result<Assignment, &str>) -> Finding {
     let message = match assignment {
         Ok(it) => format!("the trial is a step of the plan, because {}", it.reason),
         Err(why) => (*why).to_owned(),
@@ -183,5 +183,5 @@ pub(crate) fn pending(assignment: &Result<Assignment, &str>) -> Finding {
 }
 
 pub(super) fn check(preflight: &Preflight<'_>) -> Finding {
-    pending(&assignment(preflight, Proof::None))
+    report_pending(&assignment(preflight, Proof::None))
 }

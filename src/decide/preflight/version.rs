@@ -91,7 +91,7 @@ pub(crate) fn affects_key_backups(intent: &Intent, run: &RunRecord, is_resumed: 
 
 /// Warns about known vulnerabilities in the target. A rollback passes, but its message still lists
 /// the missing fixes.
-pub(super) fn vulnerable(preflight: &Preflight<'_>) -> Finding {
+pub(super) fn check_advisories(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::VersionVulnerable;
     let data = &preflight.intent.versions;
     let to = &preflight.run.target.version;
@@ -403,7 +403,7 @@ fn one_way(preflight: &Preflight<'_>) -> Finding {
 /// The next steps for a rollback that comes too late: finish the upgrade, or restore a snapshot.
 fn after_point_of_no_return(preflight: &Preflight<'_>) -> Vec<NextStep> {
     let run = preflight.run;
-    let mut steps = another_target::forward(run, &preflight.intent.cluster);
+    let mut steps = another_target::suggest_finishing(run, &preflight.intent.cluster);
     steps.extend(by_snapshot(preflight, &run.from));
     steps
 }
@@ -465,7 +465,7 @@ pub(super) fn no_downgrade(preflight: &Preflight<'_>) -> Finding {
     let to = &run.target.version;
     if to < from {
         downgrade(preflight)
-    } else if let Some(newest) = irreversible::shut_by(to, run, &preflight.survey.observed) {
+    } else if let Some(newest) = irreversible::find_lockout(to, run, &preflight.survey.observed) {
         Finding::fail(
             CheckId::VersionNoDowngrade,
             format!(

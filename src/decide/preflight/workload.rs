@@ -24,7 +24,7 @@ use crate::{
     },
 };
 
-fn unscaled(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
+fn report_other_scale(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     let message = format!(
         "StatefulSet {} has {} replicas, but spec.replicas is {}",
         workload.name, workload.replicas, preflight.run.target.replicas
@@ -60,7 +60,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
         return Finding::pass(ID, format!("{} is being removed", workload.name));
     }
     if workload.replicas != preflight.run.target.replicas {
-        return unscaled(preflight, workload);
+        return report_other_scale(preflight, workload);
     }
     // While the partition is lowered for one pod, it also exposes the upgraded pods above it. Only
     // `OrderedReady` makes Kubernetes wait for that pod before it replaces them again.

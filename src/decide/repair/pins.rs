@@ -171,7 +171,11 @@ pub(super) fn unknown(repair: &Repair, set: &Workload, view: &View) -> Option<St
 }
 
 /// Refuses if anything differs from what the user confirmed.
-pub(super) fn unchanged(repair: &Repair, set: &Workload, view: &View) -> Result<(), Refusal> {
+pub(super) fn refuse_if_changed(
+    repair: &Repair,
+    set: &Workload,
+    view: &View,
+) -> Result<(), Refusal> {
     members(repair, set, view)?;
     image(expected_image(repair, view), set, view)?;
     paths(repair, view)?;

@@ -46,7 +46,7 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
         // If the leader stays active without this server, the other voters must form a quorum.
         if view.observed.membership.unknown().is_some()
             && !view.may_store_writes(pod)
-            && leadership::followed(&view.observed).is_some()
+            && leadership::find_followed(&view.observed).is_some()
         {
             return Ok(leader);
         }

@@ -125,7 +125,7 @@ pub(crate) fn survivor_choice(view: &View, cluster: &ClusterRef) -> Refusal {
         let newer = observed
             .recorded_run()
             .zip(version)
-            .and_then(|(run, it)| irreversible::shut_by(it, run, observed));
+            .and_then(|(run, it)| irreversible::find_lockout(it, run, observed));
         (
             (view.index(pod), view.last_index(pod)),
             newer.is_none(),

@@ -88,7 +88,7 @@ fn must_stay_on<'a>(
     let to = &run.target.version;
     match newer_leader {
         Some(led) if !is_one_way(&led.locks_out, to) => Some(led.version.as_ref()),
-        _ => irreversible::shut_by(to, run, beginning.observed)
+        _ => irreversible::find_lockout(to, run, beginning.observed)
             .or(Some(&run.from).filter(|from| to < from))
             .map(Some),
     }

@@ -8,7 +8,7 @@ use super::{
     target_image::{derive_from_current, old_image},
 };
 use crate::{
-    decide::facts::{image_version, target_reached::at_rest_with},
+    decide::facts::{image_version, target_reached::is_idle_on},
     model::{
         advice::{command::Command, next_step::NextStep},
         cluster::Cluster,
@@ -116,7 +116,7 @@ impl Beginning<'_> {
         let there = from == *version
             && is_same_variant
             && image.is_none()
-            && at_rest_with(self.cluster, &from.to_string())
+            && is_idle_on(self.cluster, &from.to_string())
             && declared::stage(self.cluster, self.observed).is_none();
         // The status can name the target although the voters run another version, because the
         // previous image did not contain the target version. If the user now gives an image, start

@@ -22,7 +22,7 @@ pub(crate) fn next_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refused>
     if matches!(aim.purpose, Purpose::Check | Purpose::CheckProposal) {
         return Ok(work?);
     }
-    let mut work = if_performable(aim, work, beginning)?;
+    let mut work = refuse_unless_performable(aim, work, beginning)?;
     if aim.policy.is_unattended()
         && let Work::Run(run) = &mut work
     {
@@ -55,7 +55,7 @@ pub(crate) fn restart_to_check(
 }
 
 /// Refuses the work that the storage or a pause rules out.
-fn if_performable(
+fn refuse_unless_performable(
     aim: Aim<'_>,
     work: Result<Work, Refusal>,
     beginning: &Beginning<'_>,

@@ -75,7 +75,7 @@ pub(super) fn admit(
     if let Some(refusal) = work_of_a_person(policy, facts) {
         return Err(Refused::LeftAlone(refusal));
     }
-    match kept_halt(facts) {
+    match refuse_if_still_halted(facts) {
         Some(refusal) if !has_new_attempt => Err(Refused::StillHalted(refusal)),
         _ => Ok(()),
     }
@@ -187,7 +187,7 @@ pub(crate) fn current_halt(run: &RunRecord, released_at: Timestamp) -> Option<&L
 }
 
 /// Refuses the run that has halted with what is still declared. Another attempt would break the same pod.
-pub(crate) fn kept_halt(facts: Facts<'_>) -> Option<Refusal> {
+pub(crate) fn refuse_if_still_halted(facts: Facts<'_>) -> Option<Refusal> {
     let Beginning {
         cluster, observed, ..
     } = facts.beginning;
@@ -307,7 +307,7 @@ pub(crate) fn sort_by_cause(findings: &mut [Finding], observed: &Observation) {
 }
 
 /// The remark for a cluster whose members do not match its replicas.
-pub(crate) fn scaling(observed: &Observation) -> Option<NextStep> {
+pub(crate) fn remark_on_scaling(observed: &Observation) -> Option<NextStep> {
     let members = observed
         .membership
         .known()

@@ -75,7 +75,7 @@ pub(crate) fn has_recovered(decision: &Decision, world: &World<'_>) -> Option<Ha
         decision => matches!(decision, Decision::Act(Action::StepDown { .. })),
     };
     let has_recovered =
-        disturbs && world.run.lacks_checks && leadership::followed(observed).is_some();
+        disturbs && world.run.lacks_checks && leadership::find_followed(observed).is_some();
     has_recovered.then(|| {
         Halt::new(
             HaltReason::TargetChanged,

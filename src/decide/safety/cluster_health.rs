@@ -40,7 +40,7 @@ pub(crate) fn cluster_health(observed: &Observation, before: Option<&Membership>
     });
     let mut health = ClusterHealth {
         unseen: nodes_unseen(observed),
-        leader: leadership::followed(observed),
+        leader: leadership::find_followed(observed),
         voters: listed,
         quorum: quorum(listed),
         strangers: membership.map_or_else(Vec::new, |members| strangers(members, observed)),
@@ -138,8 +138,10 @@ pub(crate) fn last_known_health(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::decide::example::Example;
-    use crate::model::{fact::Fact, names::PodName};
+    use crate::{
+        decide::example::Example,
+        model::{fact::Fact, names::PodName},
+    };
 
     #[test]
     fn cluster_health_distinguishes_serving_sealed_and_unresponsive_servers() {

@@ -79,7 +79,7 @@ pub(crate) fn trouble(
             .set_of(name)
             .is_some_and(|set| is_new(pod, set, record))
         {
-            found.extend(services::unselectable(pod, record, observed, history));
+            found.extend(services::require_labels(pod, record, observed, history));
         }
     }
     if found.is_empty() {

@@ -56,7 +56,7 @@ pub(crate) fn newest_leading<'a>(
 
 /// Returns the newer version that has led, if that prevents `version` from becoming leader.
 #[must_use]
-pub(crate) fn shut_by<'a>(
+pub(crate) fn find_lockout<'a>(
     version: &Version,
     run: &'a RunRecord,
     observed: &'a Observation,
@@ -67,7 +67,7 @@ pub(crate) fn shut_by<'a>(
 /// Whether the run has yet to pass a point of no return. The record alone cannot answer this:
 /// the new version may have become leader while baoctl was not running.
 pub(crate) fn is_ahead(run: &RunRecord, observed: &Observation) -> bool {
-    has_point_of_no_return_ahead(run) && shut_by(&run.from, run, observed).is_none()
+    has_point_of_no_return_ahead(run) && find_lockout(&run.from, run, observed).is_none()
 }
 
 /// Whether the run starts an upgrade into a minor version that the data does not know, with no known
@@ -134,7 +134,7 @@ pub(crate) fn can_refresh_snapshot(run: &RunRecord, observed: &Observation) -> b
 /// the old version can read a snapshot that the new version takes.
 pub(crate) fn is_too_late_for_snapshot(run: &RunRecord, observed: &Observation) -> bool {
     match run.abandoned {
-        Some(_) => shut_by(&run.from, run, observed).is_some(),
+        Some(_) => find_lockout(&run.from, run, observed).is_some(),
         None => {
             !is_ahead(run, observed)
                 && newest_led(run, observed).is_some_and(|newest| *newest > run.from)
@@ -153,7 +153,7 @@ pub(crate) fn is_leaderless(observed: &Observation) -> bool {
 /// logs can show whether it has led.
 pub(crate) fn may_have_led<'a>(run: &'a RunRecord, observed: &Observation) -> Option<&'a Version> {
     let newest = run.abandoned.iter().chain([&run.target.version]).max()?;
-    let is_unknown = is_leaderless(observed) && shut_by(&run.from, run, observed).is_none();
+    let is_unknown = is_leaderless(observed) && find_lockout(&run.from, run, observed).is_none();
     (is_unknown && is_one_way(&run.from, newest)).then_some(newest)
 }
 
@@ -172,13 +172,13 @@ pub(crate) fn newer_voters(run: &RunRecord, observed: &Observation) -> Vec<PodNa
 /// Whether a rollback is safe to suggest: no newer version is known or suspected to have passed the
 /// point of no return.
 pub(crate) fn is_known_reversible(run: &RunRecord, observed: &Observation) -> bool {
-    shut_by(&run.from, run, observed).is_none() && may_have_led(run, observed).is_none()
+    find_lockout(&run.from, run, observed).is_none() && may_have_led(run, observed).is_none()
 }
 
 /// Whether there is no leader after the point of no return. No step may then wait for a leader,
 /// because only a new server can become one.
 pub(crate) fn needs_new_leader(run: &RunRecord, observed: &Observation) -> bool {
-    is_leaderless(observed) && shut_by(&run.from, run, observed).is_some()
+    is_leaderless(observed) && find_lockout(&run.from, run, observed).is_some()
 }
 
 /// Returns true if an action can pass the point of no return, by causing an election that a new
@@ -264,7 +264,7 @@ pub(crate) fn pod_to_end_outage<'a>(run: &RunRecord, observed: &'a Observation) 
 #[must_use]
 pub(crate) fn halt(world: &World<'_>) -> Option<Halt> {
     let target = &world.run.target.version;
-    let newest = shut_by(target, world.run, world.observed)?;
+    let newest = find_lockout(target, world.run, world.observed)?;
     Some(Halt::new(
         HaltReason::BeyondTheDoor,
         format!(

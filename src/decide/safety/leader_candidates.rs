@@ -53,7 +53,7 @@ pub(crate) fn before_leadership_moves(
 ) -> Option<Decision> {
     let candidates = || candidates(workload, leader);
     let blockers: Vec<Blocker> = candidates()
-        .filter_map(|pod| unproven(world, pod))
+        .filter_map(|pod| require_proof(world, pod))
         .collect();
     if !blockers.is_empty() {
         return Some(Decision::Wait { blockers });
@@ -94,7 +94,7 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
         // Skip servers that have already shown that they can become active. Each runs its
         // post-unseal setup only once, so it is checked again only before a step-down.
         .filter(|pod| !world.history.could_lead.contains(&pod.pod.uid))
-        .filter_map(|pod| unproven(world, pod))
+        .filter_map(|pod| require_proof(world, pod))
         .collect()
 }
 
@@ -103,7 +103,7 @@ pub(crate) fn unproven_successors(world: &World<'_>, workload: &Workload) -> Vec
 ///
 /// # Errors
 /// The blockers, until each server that such a template has started was asked.
-pub(crate) fn left_unable<'a>(
+pub(crate) fn find_unable_standby<'a>(
     world: &World<'_>,
     workload: &Workload,
     standbys: &[&'a Pod],
@@ -117,7 +117,7 @@ pub(crate) fn left_unable<'a>(
         return Ok(Some(pod));
     }
     let open = upgraded().filter(|it| !history.could_lead.contains(&it.pod.uid));
-    let mut blockers: Vec<Blocker> = open.filter_map(|it| unproven(world, it)).collect();
+    let mut blockers: Vec<Blocker> = open.filter_map(|it| require_proof(world, it)).collect();
     // A server that gives no answer is replaced in its turn.
     blockers.retain(|it| matches!(it, Blocker::NotAsked { .. }));
     if blockers.is_empty() {
@@ -202,7 +202,7 @@ pub(crate) fn failed_election(pod: &Pod, log: &[String]) -> Option<Halt> {
 }
 
 /// The halt for a server that is still the leader after the maximum number of step-downs.
-pub(crate) fn still_leads(world: &World<'_>, leader: &PodRef, tries: usize) -> Halt {
+pub(crate) fn halt_for_same_leader(world: &World<'_>, leader: &PodRef, tries: usize) -> Halt {
     let name = &leader.name;
     let mut step_downs = world.history.step_downs.iter();
     if step_downs.any(|step_down| step_down.node == *leader && step_down.left) {
@@ -263,7 +263,7 @@ fn is_waived(run: &RunRecord) -> bool {
     run.waives(&Waiver::IgnoreCheck(STANDBY_READS_CHECK))
 }
 
-pub(crate) fn unproven(world: &World<'_>, pod: &Pod) -> Option<Blocker> {
+pub(crate) fn require_proof(world: &World<'_>, pod: &Pod) -> Option<Blocker> {
     let name = &pod.pod.name;
     if version(world, pod).is_some_and(|version| !standbys_read(version)) || is_waived(world.run) {
         return None;

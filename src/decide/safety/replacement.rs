@@ -55,7 +55,7 @@ pub(crate) fn is_waived(run: &RunRecord) -> bool {
 
 /// The pods that the run has yet to stop. One that is not Ready counts only if it is `needed`: it serves, or might
 /// recover.
-pub(crate) fn pending(set: &Workload, run: &RunRecord, needed: &[PodName]) -> Vec<PodName> {
+pub(crate) fn list_pending(set: &Workload, run: &RunRecord, needed: &[PodName]) -> Vec<PodName> {
     let old = set.pods.iter().filter(|it| {
         run.kind().replaces_pods()
             && (it.ready || needed.contains(&it.pod.name))
@@ -85,7 +85,7 @@ pub(crate) fn to_check<'a>(
         _ => (Pool::Voters, None),
     };
     let set = world.observed.workload(pool)?;
-    let mut pods = pending(set, world.run, &[]);
+    let mut pods = list_pending(set, world.run, &[]);
     pods.retain(|it| only.is_none_or(|only| only == it));
     (!pods.is_empty()).then_some((set, pods))
 }
@@ -304,8 +304,9 @@ fn check_scheduling(replacement: &Replacement, situation: Situation) -> Option<F
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use Verdict::{Fail, Pass, Skipped, Warn};
+
+    use super::*;
 
     /// The verdicts with and without a spare server.
     fn verdicts(admission: Admission, scheduling: Scheduling, is_proposal: bool) -> [Verdict; 2] {

@@ -70,7 +70,7 @@ pub(crate) fn has_just_unsealed(observed: &Observation, age: Duration) -> bool {
 /// The server that was elected after this run's step-down, if it does not respond.
 pub(crate) fn stalled_successor<'a>(world: &World<'a>) -> Option<&'a Pod> {
     let step_down = world.history.step_downs.last()?;
-    leadership::stalled(world.observed).filter(|it| it.pod != step_down.node)
+    leadership::find_stalled(world.observed).filter(|it| it.pod != step_down.node)
 }
 
 pub(crate) fn stall_message(pod: &Pod, seal: &str) -> String {

@@ -95,7 +95,7 @@ fn last_read(history: &History) -> Result<&[Service], Blocker> {
 
 /// Returns a blocker if a new pod lacks a label by which a tracked Service selected the old pods. A
 /// rollback is never blocked, because it is how the user fixes this.
-pub(crate) fn unselectable(
+pub(crate) fn require_labels(
     pod: &Pod,
     run: &RunRecord,
     observed: &Observation,

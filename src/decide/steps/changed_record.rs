@@ -15,7 +15,7 @@ use crate::{
 
 /// Stops the command if the stored record changed after the command read it, because starting would
 /// overwrite newer progress with stale data. Returns `None` once this process has begun the run.
-pub(crate) fn decided_by(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(crate) fn stop_if_changed(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let before = world.history.record_before.as_ref()?;
     // Skip another run's record and an unreadable record, which are reported elsewhere. Also skip
     // this process's own record, which may be stored before `history.begun` is set.

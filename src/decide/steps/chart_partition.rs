@@ -1,7 +1,7 @@
 //! Replaces the pods of a chart cluster that uses `RollingUpdate`.
 //!
 //! Helm, a GitOps tool or Reloader can write the StatefulSet at any time, and baoctl cannot pause
-//! them. Two rules therefore differ from those under the operator (`operator::rollout_hold`):
+//! them. Two rules therefore differ from those under the operator (`operator::partition::rollout_hold`):
 //!
 //! - The run never switches to `OnDelete`. The chart renders the strategy's type, and restoring it
 //!   would release every outdated pod. So pods get a new template from the highest ordinal down.

@@ -72,7 +72,7 @@ pub(super) fn move_leader_to_first(world: &World<'_>, voters: &Workload) -> Opti
     let in_vain = asked.filter(|asked| asked.node == leader.pod.pod).count();
     let is_in_vain = in_vain >= TRIES_TO_STEP_DOWN;
     if is_in_vain {
-        let still = leader_candidates::still_leads(world, &leader.pod.pod, in_vain);
+        let still = leader_candidates::halt_for_same_leader(world, &leader.pod.pod, in_vain);
         if still.reason == HaltReason::StepDownIgnored {
             return Some(Decision::Halt(still));
         }

@@ -40,7 +40,7 @@ use crate::{
 
 /// Decides which old pod to replace next, and how.
 pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Decision {
-    if let Some(decision) = released(world, workload, kind, old) {
+    if let Some(decision) = handle_released(world, workload, kind, old) {
         return decision;
     }
     let blockers = disturbing(world, workload, kind);
@@ -71,7 +71,7 @@ pub(crate) fn choose(world: &World<'_>, workload: &Workload, kind: Pool, old: &[
         .copied()
         .min_by_key(|pod| descends || !goes_first(&pod.pod.name, world.run, world.observed));
     if kind == Pool::Voters && !descends {
-        match leader_candidates::left_unable(world, workload, &standbys) {
+        match leader_candidates::find_unable_standby(world, workload, &standbys) {
             Ok(unable) => next = unable.or(next),
             Err(blockers) => return Decision::Wait { blockers },
         }
@@ -133,7 +133,12 @@ pub(crate) fn goes_first(pod: &PodName, run: &RunRecord, observed: &Observation)
 
 /// Handles an old pod that is broken, or that this run or an earlier one has already released for
 /// replacement.
-fn released(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Option<Decision> {
+fn handle_released(
+    world: &World<'_>,
+    workload: &Workload,
+    kind: Pool,
+    old: &[&Pod],
+) -> Option<Decision> {
     // A partition never replaces a pod that already has the update revision.
     let past = |pod: &Pod| is_past(workload, pod) && pod.revision != workload.update_revision;
     let by_eviction = |pod: &Pod| {
@@ -200,7 +205,7 @@ fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
     if pod_failure::curable_voter(world.observed) == Some(pod) {
         return true;
     }
-    let may_stop = match leadership::followed(world.observed) {
+    let may_stop = match leadership::find_followed(world.observed) {
         Some(leader) if leader != pod.pod.name => {
             matches!(pod.container, ContainerState::Running { .. }) && !pod.has_silent_kubelet()
         }
@@ -266,7 +271,7 @@ pub(crate) fn replace_without_leader(
     let pod = old.iter().find(|pod| {
         let let_go = world.history.released.contains_key(&pod.pod.uid)
             && workload.strategy == UpdateStrategy::OnDelete;
-        let fails = match pod_failure::own(pod) {
+        let fails = match pod_failure::classify_server(pod) {
             Some(pod_failure::Class::Image) => pod.restarts == 0 || !door,
             Some(pod_failure::Class::CrashLoop) => left.is_some() && !door,
             _ if cure::has_never_responded(pod, world.observed) => {
@@ -437,7 +442,11 @@ pub(crate) fn step_down(world: &World<'_>, workload: &Workload, leader: &Pod) ->
         .filter(|step_down| step_down.node == leader.pod)
         .count();
     if tries >= TRIES_TO_STEP_DOWN {
-        return Decision::Halt(leader_candidates::still_leads(world, &leader.pod, tries));
+        return Decision::Halt(leader_candidates::halt_for_same_leader(
+            world,
+            &leader.pod,
+            tries,
+        ));
     }
     if let Some(last) = world.history.step_downs.last()
         && world.now.saturating_sub(last.at) < BETWEEN_STEP_DOWNS

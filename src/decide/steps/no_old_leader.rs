@@ -38,12 +38,12 @@ pub(crate) fn needs_logs(world: &World<'_>) -> bool {
     let is_due = |at| world.now.saturating_sub(at) >= LOG_INTERVAL;
     !seen.confirmed
         && seen.logs_read_at.is_none_or(is_due)
-        && (candidate(world).is_some() || in_doubt(world).is_some())
+        && (candidate(world).is_some() || find_doubtful_version(world).is_some())
 }
 
 /// The version that a rolling rollback is abandoning, if it is unknown whether that version has
 /// been leader.
-fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
+fn find_doubtful_version<'w>(world: &World<'w>) -> Option<&'w Version> {
     let run = world.run;
     if run.abandoned.is_none() || !run.kind().replaces_pods() {
         return None;
@@ -58,7 +58,7 @@ fn in_doubt<'w>(world: &World<'w>) -> Option<&'w Version> {
 /// rollback then halts. Otherwise it waits for a leader, unless the template is already reverted or
 /// a pod is broken.
 pub(crate) fn during_rollback(world: &World<'_>) -> Option<Decision> {
-    let newest = in_doubt(world)?;
+    let newest = find_doubtful_version(world)?;
     if world.history.stranded.confirmed {
         let record = Box::new(RunRecord {
             newest_active: Some(newest.clone()),

@@ -3,7 +3,7 @@
 
 use super::codes;
 use crate::{
-    decide::{Decision, example::Example, operator::partition::cr_only::refused},
+    decide::{Decision, example::Example, operator::partition::cr_only::find_obstacle},
     model::{
         fact::Fact,
         operation_lock::OperationLock,
@@ -94,7 +94,7 @@ fn cr_only_is_refused_unless_the_operator_would_replace_exactly_one_pod() {
     let mut world = stuck();
     let refused = |world: &mut Example| {
         let cluster = world.cluster().clone();
-        refused(&cluster, &world.observed)
+        find_obstacle(&cluster, &world.observed)
     };
     assert_eq!(refused(&mut world), None);
     world.operator().spec.paused = Some(true);

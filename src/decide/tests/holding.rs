@@ -137,9 +137,9 @@ fn a_changed_target_raises_the_partition_over_the_upgraded_pods_before_exit() {
     world.finish(1);
     let replaced = |world: &mut Example| {
         let cluster = world.cluster().clone();
-        safe_to_unpause::replaced_by_unpausing(&cluster, world.voters()).len()
+        safe_to_unpause::list_exposed_pods(&cluster, world.voters()).len()
     };
-    assert_eq!(safe_to_unpause::before_leaving(&world.world()), None);
+    assert_eq!(safe_to_unpause::hold_before_leaving(&world.world()), None);
     assert_eq!(replaced(&mut world), 0);
     let changes: [fn(&mut Example); 2] = [
         |world| world.cluster().spec.version = "2.7.3".to_owned(),
@@ -150,7 +150,7 @@ fn a_changed_target_raises_the_partition_over_the_upgraded_pods_before_exit() {
         change(&mut world);
         assert_eq!(replaced(&mut world), 2, "those past the partition");
         assert_eq!(
-            safe_to_unpause::before_leaving(&world.world()),
+            safe_to_unpause::hold_before_leaving(&world.world()),
             Some(Action::Hold {
                 pool: Pool::Voters,
                 hold: Hold::Partition(3)
@@ -158,7 +158,7 @@ fn a_changed_target_raises_the_partition_over_the_upgraded_pods_before_exit() {
         );
         world.voters_mut().strategy = partition(3);
         assert_eq!(replaced(&mut world), 0);
-        assert_eq!(safe_to_unpause::before_leaving(&world.world()), None);
+        assert_eq!(safe_to_unpause::hold_before_leaving(&world.world()), None);
     }
 }
 
@@ -170,7 +170,7 @@ fn the_partition_is_set_before_exit_if_the_spec_is_new_and_the_template_is_old()
     workload.update_revision = workload.current_revision.clone();
     workload.strategy = partition(0);
     assert_eq!(
-        safe_to_unpause::before_leaving(&world.world()),
+        safe_to_unpause::hold_before_leaving(&world.world()),
         Some(Action::Hold {
             pool: Pool::Voters,
             hold: Hold::Partition(3)
@@ -180,7 +180,7 @@ fn the_partition_is_set_before_exit_if_the_spec_is_new_and_the_template_is_old()
     cluster.spec.version = "2.6.2".to_owned();
     cluster.operated().status.upgrade = None;
     assert_eq!(
-        safe_to_unpause::before_leaving(&world.world()),
+        safe_to_unpause::hold_before_leaving(&world.world()),
         None,
         "nothing was begun that could be rolled out"
     );
@@ -204,11 +204,11 @@ fn on_delete_is_set_after_the_irreversible_step_so_that_no_pod_restarts_as_old()
     world.run.newest_active = Some("2.7.2".parse().expect("a version"));
     world.pass(Duration::from_millis(1));
     assert_eq!(world.decide(), hold(Hold::OnDelete));
-    assert!(safe_to_unpause::before_leaving(&world.world()).is_some());
+    assert!(safe_to_unpause::hold_before_leaving(&world.world()).is_some());
     world.behind_holds();
     world.settle();
     assert_eq!(released(&world.decide()), ("prod-2", ReleaseBy::Eviction));
-    assert_eq!(safe_to_unpause::before_leaving(&world.world()), None);
+    assert_eq!(safe_to_unpause::hold_before_leaving(&world.world()), None);
 }
 
 #[test]
@@ -265,12 +265,12 @@ fn a_template_change_that_outdates_upgraded_pods_switches_to_on_delete() {
     world.finish(1);
     world.voters_mut().strategy = partition(1);
     assert_eq!(
-        rollout_hold::old_again(&world.world(), world.voters()).count(),
+        rollout_hold::list_outdated_again(&world.world(), world.voters()).count(),
         0
     );
     world.voters_mut().update_revision = "prod-restarted".to_owned();
     assert_eq!(
-        rollout_hold::old_again(&world.world(), world.voters()).count(),
+        rollout_hold::list_outdated_again(&world.world(), world.voters()).count(),
         2
     );
     assert_eq!(world.decide(), hold(Hold::OnDelete));

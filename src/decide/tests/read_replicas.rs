@@ -8,7 +8,7 @@ use crate::{
         Decision,
         example::{Example, image},
         example_parts::blue_green_run,
-        operator::partition::safe_to_unpause::before_leaving,
+        operator::partition::safe_to_unpause::hold_before_leaving,
         steps::statefulset_step,
         strategy::safe_point::safe_point,
     },
@@ -274,11 +274,11 @@ fn a_blue_green_run_holds_only_its_read_replicas_before_it_stops() {
         pool: Pool::ReadReplicas,
         hold: Hold::Partition(2),
     };
-    assert_eq!(before_leaving(&world.world()), None);
+    assert_eq!(hold_before_leaving(&world.world()), None);
     let set = replicas(&mut world);
     (set.image, set.update_revision) = (Some(image("2.7.2")), "new".to_owned());
     set.strategy = UpdateStrategy::OnDelete;
-    assert_eq!(before_leaving(&world.world()), Some(hold));
+    assert_eq!(hold_before_leaving(&world.world()), Some(hold));
     replicas(&mut world).strategy = held_at(2);
-    assert_eq!(before_leaving(&world.world()), None);
+    assert_eq!(hold_before_leaving(&world.world()), None);
 }

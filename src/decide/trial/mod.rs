@@ -62,7 +62,7 @@ pub(crate) fn reason(
     });
     let needed = if run.abandoned.is_some() {
         Err("the run is a rollback")
-    } else if leadership::followed(observed).is_none() {
+    } else if leadership::find_followed(observed).is_none() {
         Err("the cluster has no leader, so a trial would only prolong the outage")
     } else if !has_old_pod {
         Err("no pod is left to replace")

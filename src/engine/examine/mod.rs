@@ -122,7 +122,7 @@ impl<K: Kube, B: BaoNodes + Probes, C: Clock> Examiner<'_, K, B, C> {
             Box::pin(self.services(occasion)),
             Box::pin(self.kube_nodes(observed, occasion)),
             Box::pin(self.inventory(observed, repair.as_ref())),
-            Box::pin(objects::mounted(self.ports, observed, occasion)),
+            Box::pin(objects::read_mounted(self.ports, observed, occasion)),
         );
         let mut evidence = Evidence {
             hold: Fact::Known(self.kube.rollout_hold()),

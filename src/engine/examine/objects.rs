@@ -77,7 +77,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
             Occasion::Report => Inspection::Containers,
             _ => Inspection::Objects,
         };
-        match (pending::comparable(observed), configuration) {
+        match (pending::find_comparable(observed), configuration) {
             (Err(pending), _) => pending,
             (Ok(_), Fact::Unknown(why)) => Pending::Failed(why.to_string()),
             (Ok((_, set)), Fact::Known(configuration)) => {
@@ -121,7 +121,7 @@ impl<K: Kube, B, C: Clock> Examiner<'_, K, B, C> {
     }
 }
 
-pub(super) async fn mounted<K: Kube, B, C: Clock>(
+pub(super) async fn read_mounted<K: Kube, B, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
     occasion: Occasion<'_>,

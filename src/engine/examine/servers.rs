@@ -7,7 +7,7 @@ use futures::future::join_all;
 
 use crate::{
     decide::{
-        assessment::{Context, lagging, shows_symptom},
+        assessment::{Context, find_lagging, shows_symptom},
         facts::{cluster_ids, leadership, pod_failure::to_blame},
         observed::voters_from_logs::NAMES_MEMBER,
     },
@@ -62,7 +62,7 @@ pub(super) async fn test<K, B: BaoNodes, C: Clock>(
     let reads = tested
         .into_iter()
         .map(async |pod| (name(pod), Box::pin(test_read(ports, pod, observed)).await));
-    let indexes = lagging(observed).map(async |pod| {
+    let indexes = find_lagging(observed).map(async |pod| {
         let later = Box::pin(applied_later(ports, pod, observed)).await?;
         // A halt also assesses a newer observation, in which an index that advanced would seem stuck.
         (observed.node(&pod.pod.name)?.applied_index()? == later).then(|| (name(pod), later))
@@ -144,7 +144,7 @@ pub(super) async fn read_logs<K: Kube, B, C: Clock>(
         }
     });
     let is_split = cluster_ids::groups(observed).len() > 1;
-    let unconfirmed = if leadership::followed(observed).is_none() {
+    let unconfirmed = if leadership::find_followed(observed).is_none() {
         leadership::sole_claimant(observed)
     } else {
         None
@@ -175,7 +175,7 @@ async fn leader_later<K, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
 ) -> Option<u64> {
-    let leader = observed.node(&leadership::followed(observed)?)?;
+    let leader = observed.node(&leadership::find_followed(observed)?)?;
     let end = leader.last_index();
     let mut others = observed.nodes.values();
     others.find(|it| it.applied_index() > end)?;
@@ -193,7 +193,7 @@ async fn seal_of_stalled_cluster<K, B: BaoNodes, C: Clock>(
     ports: Ports<'_, K, B, C>,
     observed: &Observation,
 ) -> Option<String> {
-    leadership::stalled(observed)?;
+    leadership::find_stalled(observed)?;
     let responds = |pod: &&Pod| {
         observed
             .node(&pod.pod.name)

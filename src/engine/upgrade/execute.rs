@@ -132,7 +132,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             Action::SetImage { pool, image } => {
                 let workload = workload(observed, *pool)?;
                 let stored = kube.set_image(workload, image, mode).await?;
-                return Ok(stored.map(|stored| admitted(run, stored)));
+                return Ok(stored.map(|stored| record_admitted_image(run, stored)));
             }
             Action::DisownTemplate => {
                 kube.disown(workload(observed, Pool::Voters)?, mode).await?;
@@ -277,7 +277,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
         loop {
             // During the download, the Lease may have expired and the cluster resource may have
             // changed.
-            self.renewed().await?;
+            self.await_renewal().await?;
             let cluster = kube
                 .cluster(Freshness::Fresh)
                 .await
@@ -304,7 +304,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
 
 impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
     /// Waits for the Lease to be renewed, for at most `UNRENEWED`.
-    async fn renewed(&self) -> Result<(), PortError> {
+    async fn await_renewal(&self) -> Result<(), PortError> {
         let Some(ownership) = self.ownership else {
             return Ok(());
         };
@@ -336,7 +336,7 @@ fn progress_of(
 
 /// Returns the record with `admitted_image` set if the API server stored a different image than the
 /// one requested.
-pub(super) fn admitted(run: &RunRecord, stored: String) -> RunRecord {
+pub(super) fn record_admitted_image(run: &RunRecord, stored: String) -> RunRecord {
     let mut run = run.clone();
     run.target.admitted_image = (stored != run.target.image).then_some(stored);
     run

@@ -1,6 +1,6 @@
 //! Performs the actions that are specific to blue/green runs.
 
-use super::execute::{Act, admitted, known, pod};
+use super::execute::{Act, known, pod, record_admitted_image};
 use crate::{
     engine::{Kube, Ports},
     model::{
@@ -77,7 +77,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                     .green(cluster, colours, parts, revision, image, run)
                     .await?;
                 let stored = kube.make_set(cluster, &set, mode).await?;
-                return Ok(stored.map(|stored| admitted(run, stored)));
+                return Ok(stored.map(|stored| record_admitted_image(run, stored)));
             }
             Action::ChangeMember {
                 leader,

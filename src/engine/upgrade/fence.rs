@@ -7,7 +7,7 @@ use futures::future::{Either, select};
 
 use super::reconcile::Engine;
 use crate::{
-    decide::operator::pinned_target::lock_held,
+    decide::operator::pinned_target::describe_lock_holder,
     engine::{Bao, Kube, lease::Ownership, lease_state::Fence, stop::as_long_as},
     model::{
         cluster::Cluster,
@@ -109,7 +109,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             )),
             Fact::Known(Some(_)) => match cluster.lock() {
                 Some(lock) if lock.holder != self.run.holder() => {
-                    taken(lock_held(lock, &self.run, &cluster))
+                    taken(describe_lock_holder(lock, &self.run, &cluster))
                 }
                 _ => Claim::Ours(Box::new(cluster)),
             },

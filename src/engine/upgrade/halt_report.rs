@@ -97,7 +97,7 @@ pub(super) fn advise(
     run: &RunRecord,
     start_timeout: Duration,
 ) {
-    let was_led = leadership::followed(&on.observed).is_some();
+    let was_led = leadership::find_followed(&on.observed).is_some();
     let observed = if is_seen(&now) && now.cluster.known().is_some() {
         Observation {
             // Keep the earlier results of asking the servers whether they could lead. A new
@@ -111,7 +111,7 @@ pub(super) fn advise(
     if let Some(cluster) = observed.cluster.known() {
         let mut diagnosis = on.diagnosis;
         // A remedy that was safe with a leader may not be safe without one, and the reverse.
-        if leadership::followed(&observed).is_some() != was_led {
+        if leadership::find_followed(&observed).is_some() != was_led {
             diagnosis.drop_remedies();
         }
         let halted = Halted {

@@ -71,9 +71,9 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         };
         let mut observed = self.observe(run_state, freshness, one_way).await;
         let seen = clock.monotonic();
-        match self.asked_to_stop(run_state, &observed, one_way).await {
+        match self.end_if_requested(run_state, &observed, one_way).await {
             Some(End::Stopped { why, safe: true }) => {
-                return self.stopped(run_state, ownership, why).await;
+                return self.stop_on_request(run_state, ownership, why).await;
             }
             Some(end) => return ControlFlow::Break(end),
             None => {}
@@ -151,7 +151,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             }
             Decision::Reached(until) => {
                 let why = StopReason::Reached(until);
-                return self.stopped(run_state, ownership, why).await;
+                return self.stop_on_request(run_state, ownership, why).await;
             }
             Decision::Done if self.driver_change == DriverChange::ToOperator => {
                 let why = StopReason::HandedOver;
@@ -220,7 +220,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
     /// Stops the run as requested, after `leave` has kept the remaining pods from being replaced.
     /// The stop counts as safe if the run has not begun, or if `leave` succeeded and could read the
     /// cluster and its voters' StatefulSet.
-    async fn stopped(
+    async fn stop_on_request(
         &mut self,
         run_state: &mut RunState,
         ownership: &Ownership,
@@ -244,7 +244,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         run_state: &mut RunState,
         ownership: &Ownership,
     ) -> ControlFlow<End, Freshness> {
-        let stopped = self.stopped(run_state, ownership, StopReason::AtTheDoor);
+        let stopped = self.stop_on_request(run_state, ownership, StopReason::AtTheDoor);
         let stopped = stopped.await;
         let observed = self.observe(run_state, Freshness::Fresh, true).await;
 
@@ -351,7 +351,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
 
     /// Returns the end of the run if a stop was requested and can be honored now. A stop normally
     /// waits for a safe point: for example, no pod is being replaced and no step-down is pending.
-    async fn asked_to_stop(
+    async fn end_if_requested(
         &self,
         run_state: &mut RunState,
         observed: &Observation,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        facts::limits::STEP_DOWN_IS_SLOW, operator::idle::unquiet, platform,
+        facts::limits::STEP_DOWN_IS_SLOW, operator::idle::find_activity, platform,
         steps::statefulset_step,
     },
     engine::{Bao, Kube},
@@ -32,7 +32,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let quiet = {
             let world = self.world(run_state, observed);
             // A takeover may take the operator's lock only until the operator counts as quiet.
-            !cluster.is_locked_for_upgrade() && unquiet(&world, cluster).is_none()
+            !cluster.is_locked_for_upgrade() && find_activity(&world, cluster).is_none()
         };
         if quiet {
             run_state.history.operator_quiet = true;

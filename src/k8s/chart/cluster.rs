@@ -75,7 +75,7 @@ impl<C: Clock + 'static> Kube<C> {
 /// Builds the model of one cluster, for a listing of clusters. Skips reading the pods if the
 /// StatefulSet's status is current and reports them all as updated. Always reads the Lease, because
 /// a run or a repair can be unfinished while every pod is up to date.
-pub(crate) async fn listed(
+pub(crate) async fn read_for_listing(
     client: &Client,
     set: &StatefulSet,
     chart: Chart,

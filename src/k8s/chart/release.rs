@@ -98,7 +98,7 @@ fn parse(record: &[u8], statefulset: &str) -> Option<InstalledChart> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::chart::nested;
+    use crate::model::chart::nest_values;
 
     fn record(source: &str) -> Vec<u8> {
         let object = |source, name| {
@@ -127,7 +127,7 @@ mod tests {
             let chart = parse(&record(source), "prod").expect(source);
             assert_eq!(
                 (
-                    nested(&chart.path, "server: {}").as_str(),
+                    nest_values(&chart.path, "server: {}").as_str(),
                     chart.version.as_str()
                 ),
                 (expected, "1.4.0")

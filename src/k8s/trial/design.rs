@@ -145,7 +145,7 @@ impl<C: Clock + 'static> Kube<C> {
                 .read_replaced_key(workload, server, container, &volumes)
                 .await,
             obstacle: refuse_unverified(cluster, container, image).or(self
-                .unapplied(&change.manifests[0], proposed, &change.inputs)
+                .find_unapplied(&change.manifests[0], proposed, &change.inputs)
                 .await),
             ..selection.design(&placement)
         };
@@ -310,7 +310,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 
     /// Finds a proposed Secret or ConfigMap that the pod would get in its old state, or not at all.
-    async fn unapplied(
+    async fn find_unapplied(
         &self,
         manifest: &Value,
         proposed: Option<&RenderedObjects>,

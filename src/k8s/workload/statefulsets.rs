@@ -163,7 +163,7 @@ pub(crate) fn parse<'a>(
             .unwrap_or_default(),
         spares_sealed: spares_sealed(server(set)),
         config_hash: config_hash(set),
-        rendered: rendered(set),
+        rendered: parse_rendered(set),
         operator_hold: OPERATOR_HOLDS
             .iter()
             .any(|key| set.annotations().contains_key(*key)),
@@ -213,7 +213,7 @@ fn config_hash(set: &StatefulSet) -> Option<String> {
     ))
 }
 
-fn rendered(set: &StatefulSet) -> Option<Rendered> {
+fn parse_rendered(set: &StatefulSet) -> Option<Rendered> {
     let annotations = set.annotations();
     let generation = annotations.get(RENDERED_GENERATION);
     Some(Rendered {

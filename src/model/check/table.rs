@@ -40,7 +40,7 @@ const fn of_raft(description: &'static str) -> Check {
 }
 
 checks! {
-    KubeReachable "kube.reachable" Any(access::reachable),
+    KubeReachable "kube.reachable" Any(access::check_reachable),
         check("the Kubernetes API server responds")
         .when(Unhealthy).without_resource();
     KubeClockSkew "kube.clock-skew" Any(access::clock_skew),
@@ -71,7 +71,7 @@ checks! {
     ClusterExists "cluster.exists" OfCluster(cluster::exists),
         check("the cluster exists and is not being deleted")
         .when(Unhealthy);
-    ClusterInitialized "cluster.initialized" OfOperator(resource::initialized),
+    ClusterInitialized "cluster.initialized" OfOperator(resource::check_initialized),
         check("the cluster is initialized")
         .only(Operator).when(Unhealthy);
     ClusterProfileSet "cluster.profile-set" OfOperator(resource::profile_set),
@@ -83,13 +83,13 @@ checks! {
     ClusterOperationLock "cluster.operation-lock" OfCluster(resource::operation_lock),
         check("no other operation holds the operation lock")
         .only(Operator).when(Unhealthy);
-    ClusterUnfinishedUpgrade "cluster.unfinished-upgrade" OfCluster(resource::unfinished),
+    ClusterUnfinishedUpgrade "cluster.unfinished-upgrade" OfCluster(resource::check_unfinished),
         check("no other upgrade is unfinished")
         .only(Operator).when(Unhealthy);
     ClusterBreakGlass "cluster.break-glass" OfOperator(resource::break_glass),
         check("the operator is not in break-glass mode")
         .only(Operator).when(Unhealthy);
-    ClusterPausedBy "cluster.paused-by" OfCluster(cluster::paused_by),
+    ClusterPausedBy "cluster.paused-by" OfCluster(cluster::check_pause),
         check("no other user requested a pause, or you passed --end-pause")
         .when(Unhealthy).waivable(Never);
     ClusterNotPausedByOther "cluster.not-paused-by-other" OfCluster(resource::not_paused_by_other),
@@ -117,7 +117,7 @@ checks! {
     OperatorRelease "operator.release" OfOperator(release::release),
         check("baoctl is tested beside the operator's minor version")
         .only(Operator);
-    OperatorReconciled "operator.reconciled" Any(release::reconciled),
+    OperatorReconciled "operator.reconciled" Any(release::check_reconciled),
         check("the operator reports no error that would outlast the run")
         .only(Operator);
     OperatorTemplate "operator.template" OfCluster(template::template),
@@ -126,7 +126,7 @@ checks! {
     ImageVerification "image.verification" OfCluster(template::verification),
         check("the image is verified, if the cluster requires that")
         .only(Partition);
-    ImagePinned "image.pinned" OfCluster(template::pinned),
+    ImagePinned "image.pinned" OfCluster(template::check_pinned),
         check("the image has a digest, if the cluster verifies images")
         .only(Partition);
     ImageJobs "image.jobs" OfOperator(job_images::check),
@@ -148,7 +148,7 @@ checks! {
     VersionOneWayPair "version.one-way-pair" OfVersionData(version::one_way_pair),
         check("the upgrade is reversible, or you accepted that it is not")
         .waivable(UnlessIrreversible);
-    VersionRemovedSeal "version.removed-seal" OfVersionData(seal::removed),
+    VersionRemovedSeal "version.removed-seal" OfVersionData(seal::check_removed),
         check("the target version supports the cluster's seal")
         .needs(&[Voters]);
     VersionRemovedStorage "version.removed-storage" OfVersionData(version::storage),
@@ -160,7 +160,7 @@ checks! {
         check("the target version supports the format of every audit device");
     VersionBehavior "version.behavior" OfVersionData(version::behavior),
         check("no known change in behavior affects clients");
-    VersionVulnerable "version.vulnerable" OfVersionData(version::vulnerable),
+    VersionVulnerable "version.vulnerable" OfVersionData(version::check_advisories),
         check("the target version has no known vulnerability that a later release fixes");
     VersionSkippedMinor "version.skipped-minor" Any(version::skipped_minor),
         check("no minor version is skipped");
@@ -200,7 +200,7 @@ checks! {
     ConfigChanges "config.changes" Any(config::differences),
         check("the new pods keep their storage, seal, plugins, listeners and addresses")
         .when(Always).needs(&[Voters]);
-    ConfigSeal "config.seal" Any(seal::unchanged),
+    ConfigSeal "config.seal" Any(seal::check_unchanged),
         check("the seal's type and key stay the same")
         .needs(&[Voters]).excused_by(&[PossibleRevert]);
     ConfigPlugins "config.plugins" Any(plugin_stanzas::check),
@@ -208,7 +208,7 @@ checks! {
     ConfigAudit "config.audit" Any(audit::devices),
         check("no audit stanza conflicts with a device, and none is new and untried")
         .excused_by(&[PossibleRevert]);
-    ConfigUntested "config.untested" Any(replacement::untested),
+    ConfigUntested "config.untested" Any(replacement::report_untested),
         check("a standby, the trial or a check tests every change before it can cause an outage");
 
     ServiceSelectors "service.selectors" Any(services::selectors),
@@ -234,7 +234,7 @@ checks! {
         check("the pre-promotion hook can run")
         .only(BlueGreen).needs(&[BlueGreenReads]);
 
-    BaoUnsealed "bao.unsealed" Any(nodes::unsealed),
+    BaoUnsealed "bao.unsealed" Any(nodes::check_unsealed),
         of_server("every server responds and is unsealed")
         .needs(&[EveryServer]).excused_by(&[WaitIfFailed, StartingPod, Cure, FormerMember]);
     BaoAutoUnseal "bao.auto-unseal" Any(nodes::auto_unseal),
@@ -291,13 +291,13 @@ checks! {
     RaftNonVoterList "raft.non-voter-list" WithLogin(autopilot::non_voter_list),
         of_raft("no voter is on autopilot's list of permanent non-voters")
         .needs(&[Login]);
-    RaftSnapshotInProgress "raft.snapshot-in-progress" Any(backup::in_progress),
+    RaftSnapshotInProgress "raft.snapshot-in-progress" Any(backup::check_running_jobs),
         of_raft("no backup Job is running, which would delay step-downs");
 
     BackupSnapshot "backup.snapshot" Any(backup::snapshot),
         check("a snapshot will be taken if one is required")
         .excused_by(&[OtherStorage]).waivable(Never);
-    BackupRecent "backup.recent" OfOperator(last_backup::recent),
+    BackupRecent "backup.recent" OfOperator(last_backup::check_age),
         check("the operator's last backup is recent")
         .only(Operator);
     BackupSpace "backup.space" Any(backup::space),
@@ -313,7 +313,7 @@ checks! {
     ChartOwner "chart.owner" Any(chart::owner),
         check("the tool that manages the pod template is known")
         .only(Chart).needs(&[Voters]);
-    ChartBehind "chart.behind" OfVoters(chart::behind),
+    ChartBehind "chart.behind" OfVoters(chart::count_outdated),
         check("says what the upgrade restarts, and whether a pod already has the new template")
         .only(Chart).needs(&[Voters]).excused_by(&[OtherStorage]);
 }

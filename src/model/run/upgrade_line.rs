@@ -70,8 +70,7 @@ impl<'a> UpgradeLine<'a> {
                     Opening::Restart
                 }
                 RunKind::Chart(ChartRun::SetImage) => Opening::SetImage,
-                RunKind::Partition(PartitionRun::Rolling)
-                | RunKind::Partition(PartitionRun::CrOnly)
+                RunKind::Partition(PartitionRun::Rolling | PartitionRun::CrOnly)
                 | RunKind::Chart(ChartRun::Rollout) => Opening::Rolling,
             },
             cluster,

@@ -16,7 +16,7 @@ use crate::{
 /// secrets store is usually backed up at least daily.
 const OLD_HOURS: i64 = 25;
 
-pub(crate) fn recent(
+pub(crate) fn check_age(
     preflight: &Preflight<'_>,
     _: &Cluster,
     operator: &OperatorCluster,

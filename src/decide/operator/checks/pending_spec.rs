@@ -32,7 +32,7 @@ pub(crate) fn check(preflight: &Preflight<'_>) -> Finding {
 
 /// The result of a check that the same change would fail on a chart cluster. It is `usual` if that
 /// stops the run, or if the run is unfinished, because that must be able to end.
-pub(crate) fn or_refusal(preflight: &Preflight<'_>, usual: Finding) -> Finding {
+pub(crate) fn refuse_fatal_change(preflight: &Preflight<'_>, usual: Finding) -> Finding {
     let pending = &preflight.survey.pending_spec;
     let is_fatal = is_irreversible(preflight) || downtime::is_unavoidable(preflight.run);
     let message = match usual.id {

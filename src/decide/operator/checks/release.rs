@@ -42,7 +42,7 @@ pub(crate) fn release(
     doubt::raise(preflight, warning)
 }
 
-pub(crate) fn reconciled(preflight: &Preflight<'_>) -> Finding {
+pub(crate) fn check_reconciled(preflight: &Preflight<'_>) -> Finding {
     const ID: CheckId = CheckId::OperatorReconciled;
     let observed = &preflight.survey.observed;
     let error = reconciliation::stopping_error(observed);
@@ -52,7 +52,7 @@ pub(crate) fn reconciled(preflight: &Preflight<'_>) -> Finding {
     let problem = operator_failing(error);
     let warning = Finding::warn(ID, problem.message).steps(problem.next_steps);
     // A paused operator keeps its error after the spec is corrected, and an unfinished run must end.
-    if reconciliation::unpaused(observed).is_none()
+    if reconciliation::find_unpaused(observed).is_none()
         || preflight.resuming
         || preflight.intent.take_over
     {

@@ -158,15 +158,15 @@ pub(crate) fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Fi
     }
 }
 
-pub(crate) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(crate) fn check_unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     const ID: CheckId = CheckId::ClusterUnfinishedUpgrade;
     if let Fact::Unknown(why) = &cluster.run {
         return Finding::unknown(ID, format!("the run record cannot be read: {why}"));
     }
     let run = preflight.run;
     if preflight.resuming
-        && let Some(what) = pinned_target::version_changed(run, cluster)
-            .or_else(|| pinned_target::taken_back(run, cluster))
+        && let Some(what) = pinned_target::describe_other_version(run, cluster)
+            .or_else(|| pinned_target::describe_reverted_spec(run, cluster))
     {
         if let Some(step) = another_target::to_corrected_spec(run, &preflight.survey.observed) {
             return Finding::fail(ID, what).steps([step]);
@@ -219,7 +219,7 @@ pub(crate) fn unfinished(preflight: &Preflight<'_>, cluster: &Cluster) -> Findin
     }
 }
 
-pub(crate) fn initialized(
+pub(crate) fn check_initialized(
     preflight: &Preflight<'_>,
     _: &Cluster,
     operator: &OperatorCluster,

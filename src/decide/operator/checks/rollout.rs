@@ -62,7 +62,7 @@ pub(crate) fn revisions_clean(preflight: &Preflight<'_>, workload: &Workload) ->
 /// Whether the operator has stopped a rollout that keeps the image, and the run gives every pod another. A
 /// paused operator does not continue, and neither does one that defers a template (P45).
 fn replaces_stopped_rollout(preflight: &Preflight<'_>, workload: &Workload) -> bool {
-    let is_paused = reconciliation::unpaused(&preflight.survey.observed).is_none();
+    let is_paused = reconciliation::find_unpaused(&preflight.survey.observed).is_none();
     let is_on_delete = workload.strategy == UpdateStrategy::OnDelete && !workload.operator_hold;
     (is_paused || is_on_delete || workload.has_deferred_template())
         && !workload.is_rolling()

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// A run that is under way must be able to end, and a restart writes no spec.
-pub(crate) fn refused_by_operator(preflight: &Preflight<'_>) -> Option<Finding> {
+pub(crate) fn check_spelling(preflight: &Preflight<'_>) -> Option<Finding> {
     let run = preflight.run;
     let observed = &preflight.survey.observed;
     let cluster = observed.cluster.known()?;

@@ -17,7 +17,7 @@ use crate::{
 /// for the upgrade. Returns `None` once the controller has observed that, or if the StatefulSet was
 /// not observed.
 #[must_use]
-pub fn unheld(world: &World<'_>, kind: Pool) -> Option<Decision> {
+pub fn release_hold(world: &World<'_>, kind: Pool) -> Option<Decision> {
     let workload = world.observed.workload(kind)?;
     let held = if is_on_delete_at_rest(world, kind) {
         if let Some(decision) = advance_current_revision(workload, kind) {
@@ -70,7 +70,7 @@ mod tests {
     use crate::{
         decide::{
             example::Example,
-            facts::target_reached::{asks_for_target, at_rest_with},
+            facts::target_reached::{asks_for_target, is_idle_on},
         },
         model::{
             cluster::Cluster, operation_lock::OperationLock, operator::status::UpgradeStatus,
@@ -83,7 +83,7 @@ mod tests {
         let rests = |mutate: fn(&mut Cluster)| {
             let mut world = Example::three("2.7.2");
             mutate(world.cluster());
-            at_rest_with(world.cluster(), "2.7.2")
+            is_idle_on(world.cluster(), "2.7.2")
         };
         assert!(rests(|_| ()));
         assert!(!rests(|cluster| cluster.spec.version = "2.6.2".to_owned()));
@@ -112,13 +112,13 @@ mod tests {
     #[test]
     fn versions_match_with_or_without_a_v_prefix_and_other_text_must_match_exactly() {
         let mut world = Example::three("v2.7.2");
-        assert!(at_rest_with(world.cluster(), "2.7.2"));
+        assert!(is_idle_on(world.cluster(), "2.7.2"));
         let mut world = Example::three("2.7.2");
         let cluster = world.cluster();
         cluster.spec.version = "latest".to_owned();
         cluster.current_version = Some("latest".to_owned());
-        assert!(at_rest_with(cluster, "latest"));
-        assert!(!at_rest_with(cluster, "newest"));
+        assert!(is_idle_on(cluster, "latest"));
+        assert!(!is_idle_on(cluster, "newest"));
     }
 
     /// If `spec.image` is not set, the operator would replace a custom image with its default one.

@@ -28,9 +28,9 @@ use crate::{
 
 /// Returns the reason if the operator cannot safely replace the remaining old pods.
 #[must_use]
-pub(crate) fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'static str> {
+pub(crate) fn find_obstacle(cluster: &Cluster, observed: &Observation) -> Option<&'static str> {
     let voters = observed.workload(Pool::Voters);
-    if voters.is_some_and(|voters| old(voters).is_empty()) {
+    if voters.is_some_and(|voters| list_old_pods(voters).is_empty()) {
         // No old pod remains for the operator to replace.
         None
     } else if (cluster.operator()).is_some_and(|it| it.profile.finishes_rolling_upgrades()) {
@@ -42,7 +42,7 @@ pub(crate) fn refused(cluster: &Cluster, observed: &Observation) -> Option<&'sta
         Some("--cr-only requires a running operator, but the operator is paused")
     } else if voters.is_none_or(|voters| voters.replicas == 1) {
         Some("--cr-only requires more than one server, so that another server can become leader")
-    } else if voters.is_none_or(|voters| old(voters).len() > 1) {
+    } else if voters.is_none_or(|voters| list_old_pods(voters).len() > 1) {
         // With several old pods, the operator mistakes an old pod that is still Ready for the new
         // one that replaces it, and continues with the next pod too early (P26).
         Some(
@@ -64,7 +64,7 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         Fact::Known(voters) => voters,
         Fact::Unknown(why) => return Some(Decision::unseen("the voters", why)),
     };
-    let old = old(voters);
+    let old = list_old_pods(voters);
     if !old.is_empty() && cluster.is_paused() {
         let what = "the operator is paused, so it cannot replace the last old pod";
         return Some(Decision::Halt(Halt::new(HaltReason::NotReplaced, what)));
@@ -107,7 +107,7 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     Some(in_step(world, decision, None))
 }
 
-fn old(voters: &Workload) -> Vec<&Pod> {
+fn list_old_pods(voters: &Workload) -> Vec<&Pod> {
     let pods = voters.pods.iter();
     pods.filter(|pod| pod.revision != voters.update_revision)
         .collect()

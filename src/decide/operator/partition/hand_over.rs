@@ -29,7 +29,7 @@ use crate::{
 
 /// Returns the reason if the operator cannot finish this run.
 #[must_use]
-pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
+pub fn find_obstacle(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
     if run.kind().changes_membership() {
         Some("the operator might undo the phases of a blue/green upgrade that it did not start")
     } else if run.is_restart() {
@@ -53,7 +53,10 @@ pub fn refused(run: &RunRecord, cluster: &Cluster) -> Option<&'static str> {
 }
 
 /// Returns the reason if the state of the read replicas prevents a hand-over.
-pub(crate) fn refused_by_pods(run: &RunRecord, observed: &Observation) -> Option<&'static str> {
+pub(crate) fn find_obstacle_in_pods(
+    run: &RunRecord,
+    observed: &Observation,
+) -> Option<&'static str> {
     let set = observed.workload(Pool::ReadReplicas)?;
     let is_outdated = |pod: &Pod| {
         pod.revision != set.update_revision || !run.target.is_image(set.image.as_deref())
@@ -84,7 +87,7 @@ pub(crate) fn plan(plan: Plan, run: &RunRecord, observed: &Observation) -> Plan 
         ),
     ];
     let [hold, hand_over, relinquish] = steps.map(|(text, writes)| PlanStep::writing(text, writes));
-    let reason = rendering::due(run, observed, DriverChange::ToOperator);
+    let reason = rendering::find_unwaived_need(run, observed, DriverChange::ToOperator);
     let render = reason.map(|it| rendering::plan_step(&plan.cluster, it));
     Plan {
         steps: render

@@ -6,7 +6,7 @@ use crate::{
     decide::{
         Decision,
         facts::control::{paused_before, record_removed, stored_run},
-        operator::{idle::unquiet, pinned_target::lock_held},
+        operator::{idle::find_activity, pinned_target::describe_lock_holder},
         world::{World, is_at_rest},
     },
     model::{
@@ -51,7 +51,7 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
                 }
             )
         };
-        let hold = safe_to_unpause::before_leaving(world).filter(lasts);
+        let hold = safe_to_unpause::hold_before_leaving(world).filter(lasts);
         return Some(match hold {
             Some(hold) => Decision::Act(hold),
             None => Decision::Halt(record_removed()),
@@ -69,7 +69,7 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         return Some(decision);
     }
     if world.history.begun {
-        return unpaused(world, paused);
+        return handle_unpause(world, paused);
     }
     let asked_to_pause = cluster.pause_requested.is_some();
     if !paused || asked_to_pause || stored != Some(run) {
@@ -86,9 +86,9 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
 /// Handles an operator that another user or controller unpaused during the run. Keeps Kubernetes
 /// from replacing the old pods, pauses the operator again, and halts so that the user can decide
 /// whether baoctl or the operator continues.
-fn unpaused(world: &World<'_>, paused: bool) -> Option<Decision> {
+fn handle_unpause(world: &World<'_>, paused: bool) -> Option<Decision> {
     let unpaused = world.history.unpaused.as_ref()?;
-    if let Some(hold) = safe_to_unpause::before_leaving(world) {
+    if let Some(hold) = safe_to_unpause::hold_before_leaving(world) {
         return Some(Decision::Act(hold));
     }
     if !paused {
@@ -136,7 +136,7 @@ fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
             }
             Some(Decision::Halt(Halt::new(
                 HaltReason::LockLost,
-                lock_held(lock, world.run, cluster),
+                describe_lock_holder(lock, world.run, cluster),
             )))
         }
         None if world.history.begun
@@ -157,10 +157,10 @@ pub(crate) fn wait_for_idle_operator(world: &World<'_>, cluster: &Cluster) -> Op
     }
     // If the operator was unpaused while baoctl was not running, it may have started a rollout.
     // Kubernetes continues that rollout even after the operator stops.
-    if let Some(hold) = rollout_hold::against_rollouts(world) {
+    if let Some(hold) = rollout_hold::stop_any_rollout(world) {
         return Some(Decision::Act(hold));
     }
-    if let Some(blocker) = unquiet(world, cluster) {
+    if let Some(blocker) = find_activity(world, cluster) {
         return Some(Decision::wait(blocker));
     }
     None

@@ -116,7 +116,7 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
     let stored = upgrade.is_some_and(|upgrade| {
         is(&upgrade.target_version, &world.run.target.version)
             && upgrade.current_partition == partition
-            && same_set(&upgrade.completed_pods, &completed)
+            && has_same_ordinals(&upgrade.completed_pods, &completed)
             && upgrade.failure_reason.is_none()
     });
     let mut order = upgrade.map_or_default(|upgrade| upgrade.completed_pods.clone());
@@ -135,7 +135,7 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         .history
         .published
         .as_ref()
-        .is_some_and(|(at, done)| *at == partition && same_set(done, &wanted.1));
+        .is_some_and(|(at, done)| *at == partition && has_same_ordinals(done, &wanted.1));
     if told || (stored && world.history.published.is_some()) {
         return None;
     }
@@ -156,7 +156,7 @@ pub(crate) fn blocks_target(run: &RunRecord, cluster: &Cluster) -> bool {
     })
 }
 
-fn same_set(a: &[u32], b: &[u32]) -> bool {
+fn has_same_ordinals(a: &[u32], b: &[u32]) -> bool {
     a.len() == b.len() && a.iter().all(|ordinal| b.contains(ordinal))
 }
 

@@ -60,7 +60,11 @@ impl fmt::Display for Reason {
 
 /// Why the operator has to render the template. Returns `None` if that is unnecessary, impossible
 /// or already done. Does not consider whether the user waived the check.
-pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
+pub(crate) fn find_need(
+    run: &RunRecord,
+    observed: &Observation,
+    to: DriverChange,
+) -> Option<Reason> {
     let is_rendered = |workload: &Workload| {
         let rendered = workload.rendered.as_ref();
         run.target.is_image(workload.image.as_deref())
@@ -72,11 +76,15 @@ pub(crate) fn needed(run: &RunRecord, observed: &Observation, to: DriverChange) 
 
 /// Why the operator has to render the template. Returns `None` if it does not have to, or if the
 /// user waived that.
-pub(crate) fn due(run: &RunRecord, observed: &Observation, to: DriverChange) -> Option<Reason> {
+pub(crate) fn find_unwaived_need(
+    run: &RunRecord,
+    observed: &Observation,
+    to: DriverChange,
+) -> Option<Reason> {
     if template_waiver::is_waived(run) {
         return None;
     }
-    needed(run, observed, to)
+    find_need(run, observed, to)
 }
 
 fn reason(run: &RunRecord, cluster: &Cluster, to: DriverChange) -> Option<Reason> {
@@ -168,7 +176,7 @@ fn is_partitioned(workload: &Workload) -> bool {
 
 /// The next step towards unpausing the operator, if it has to render the template.
 pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    due(world.run, world.observed, world.driver_change)?;
+    find_unwaived_need(world.run, world.observed, world.driver_change)?;
     let observed = world.observed;
     if let (Fact::Unknown(why), _) | (_, Fact::Unknown(why)) =
         (&observed.voters, &observed.read_replicas)
@@ -203,7 +211,7 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         Some(upgrade) if upgrade.failure_reason.is_none() => Decision::Act(Action::HoldUpgrade),
         // Do not unpause while a request to stop the run is pending: unpausing would discard the
         // request.
-        Some(_) if cluster.pause_requested.is_some() => awaited(cluster),
+        Some(_) if cluster.pause_requested.is_some() => wait_for_operator(cluster),
         Some(_) => Decision::Act(Action::Unpause),
     })
 }
@@ -211,7 +219,7 @@ pub(crate) fn start(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 /// The next step while this process has the operator unpaused: wait for the rendered template,
 /// record its image, and pause the operator again. If a StatefulSet's update strategy would let
 /// Kubernetes replace a pod, pause the operator at once.
-pub(crate) fn while_unpaused(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(crate) fn await_template(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let pause = pause_again(world)?;
     let mut pools = pools(world.observed).map(|(_, workload)| workload);
     let is_held = |it: &Workload| it.strategy == UpdateStrategy::OnDelete || is_partitioned(it);
@@ -219,14 +227,14 @@ pub(crate) fn while_unpaused(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         return Some(Decision::Act(pause));
     }
     let Some(voters) = world.observed.voters.known() else {
-        return Some(awaited(cluster));
+        return Some(wait_for_operator(cluster));
     };
     let is_current = |(_, workload): (Pool, &Workload)| {
         let rendered = workload.rendered.as_ref();
         rendered.is_some_and(|it| it.generation >= cluster.generation)
     };
     if !self::pools(world.observed).all(is_current) {
-        return Some(awaited(cluster));
+        return Some(wait_for_operator(cluster));
     }
     if !world.run.target.is_image(voters.image.as_deref()) {
         let mut record = Box::new(world.run.clone());
@@ -245,7 +253,7 @@ pub(crate) fn pause_again(world: &World<'_>) -> Option<Action> {
     })
 }
 
-fn awaited(cluster: &Cluster) -> Decision {
+fn wait_for_operator(cluster: &Cluster) -> Decision {
     Decision::wait(Blocker::AwaitingTemplate {
         error: last_error(cluster).map(ToString::to_string),
     })

@@ -39,7 +39,12 @@ use crate::{
 
 /// The hold to use for a StatefulSet with these old pods. Returns `None` if there are no old pods.
 #[must_use]
-pub fn fitting(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod]) -> Option<Hold> {
+pub fn choose_hold(
+    world: &World<'_>,
+    workload: &Workload,
+    kind: Pool,
+    old: &[&Pod],
+) -> Option<Hold> {
     let partition = old.iter().map(|pod| pod.ordinal).max()? + 1;
     let is_new = |pod: &Pod| !old.iter().any(|old| old.ordinal == pod.ordinal);
     let would_come_back_old = workload
@@ -57,7 +62,10 @@ pub fn fitting(world: &World<'_>, workload: &Workload, kind: Pool, old: &[&Pod])
 
 /// The pods that run the target but would be replaced again, because the template changed after
 /// they were created, for example by a reloader or `kubectl rollout restart`.
-pub fn old_again<'a>(world: &World<'a>, workload: &'a Workload) -> impl Iterator<Item = &'a Pod> {
+pub fn list_outdated_again<'a>(
+    world: &World<'a>,
+    workload: &'a Workload,
+) -> impl Iterator<Item = &'a Pod> {
     workload
         .pods
         .iter()
@@ -108,7 +116,7 @@ fn is_past_point_of_no_return(world: &World<'_>) -> bool {
 
 /// Returns `decision`, or a change of the hold that must be made first.
 #[must_use]
-pub(crate) fn held(
+pub(crate) fn keep_hold(
     world: &World<'_>,
     workload: &Workload,
     kind: Pool,
@@ -138,10 +146,10 @@ pub(crate) fn held(
     // waiting for catch-up or a step-down. In a rehearsal, that left the cluster without a leader
     // for 14 s.
     let past = |partition| {
-        let mut pods = old_again(world, workload);
+        let mut pods = list_outdated_again(world, workload);
         pods.any(|pod| pod.ordinal >= partition && !pod.terminating)
     };
-    match (workload.strategy, fitting(world, workload, kind, old)) {
+    match (workload.strategy, choose_hold(world, workload, kind, old)) {
         (UpdateStrategy::RollingUpdate { partition, .. }, Some(_)) if past(partition) => {
             Decision::Act(Action::Hold {
                 pool: kind,
@@ -163,7 +171,7 @@ pub(crate) fn held(
 /// The hold that stops a rollout that this run did not start. It is needed if an old pod that the
 /// run has not released is at or above the partition. Kubernetes would replace that pod as soon as
 /// the previous one is Ready, without waiting for catch-up or a step-down.
-pub(crate) fn against_a_rollout(
+pub(crate) fn stop_rollout(
     world: &World<'_>,
     workload: &Workload,
     kind: Pool,
@@ -178,13 +186,13 @@ pub(crate) fn against_a_rollout(
             && !world.history.released.contains_key(&pod.pod.uid)
     });
     next.next().filter(|_| !is_on_delete_at_rest(world, kind))?;
-    let hold = fitting(world, workload, kind, old)?;
+    let hold = choose_hold(world, workload, kind, old)?;
     Some(Action::Hold { pool: kind, hold })
 }
 
 /// Returns the hold that stops a rollout that this run did not start, for the first StatefulSet
 /// that has one.
-pub(crate) fn against_rollouts(world: &World<'_>) -> Option<Action> {
+pub(crate) fn stop_any_rollout(world: &World<'_>) -> Option<Action> {
     [Pool::ReadReplicas, Pool::Voters]
         .into_iter()
         .find_map(|kind| {
@@ -194,7 +202,7 @@ pub(crate) fn against_rollouts(world: &World<'_>) -> Option<Action> {
                 .iter()
                 .filter(|pod| !pod.terminating && pod.revision != workload.update_revision)
                 .collect();
-            against_a_rollout(world, workload, kind, &old)
+            stop_rollout(world, workload, kind, &old)
         })
 }
 

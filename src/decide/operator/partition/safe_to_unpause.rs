@@ -3,7 +3,7 @@
 
 use super::{
     rendering,
-    rollout_hold::{fitting, is_on_delete_at_rest, not_on_target},
+    rollout_hold::{choose_hold, is_on_delete_at_rest, not_on_target},
 };
 use crate::{
     decide::{facts::versions::is, world::World},
@@ -30,7 +30,7 @@ use crate::{
 /// A pod that is being replaced at that moment is recreated on the old revision, and is replaced
 /// again when the upgrade continues.
 #[must_use]
-pub fn before_leaving(world: &World<'_>) -> Option<Action> {
+pub fn hold_before_leaving(world: &World<'_>) -> Option<Action> {
     let cluster = world.observed.cluster.known()?;
     if let (Some(pause), Fact::Known(Some(_))) = (rendering::pause_again(world), &cluster.run) {
         return Some(pause);
@@ -54,7 +54,7 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
                 return None;
             }
             let changes = changes_template(world.run, cluster, workload);
-            let hold = match fitting(world, workload, kind, &not_on_target(world, workload)) {
+            let hold = match choose_hold(world, workload, kind, &not_on_target(world, workload)) {
                 // Below a partition, a lost new pod would be recreated on the old version, which
                 // cannot lead after the point of no return.
                 Some(Hold::OnDelete) => Hold::OnDelete,
@@ -75,7 +75,7 @@ pub fn before_leaving(world: &World<'_>) -> Option<Action> {
 /// The voters that Kubernetes would replace if the operator were unpaused now. That can include the
 /// leader, without a step-down (P20).
 #[must_use]
-pub fn replaced_by_unpausing(cluster: &Cluster, workload: &Workload) -> Vec<PodName> {
+pub fn list_exposed_pods(cluster: &Cluster, workload: &Workload) -> Vec<PodName> {
     let changes =
         matches!(&cluster.run, Fact::Known(Some(run)) if changes_template(run, cluster, workload));
     let lowest = match workload.strategy {

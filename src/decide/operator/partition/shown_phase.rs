@@ -18,7 +18,7 @@ use crate::{
 
 /// The cluster, if its status is this run's to write. A failure in `status.upgrade` stays until the
 /// run publishes its progress, because it also holds the operator back.
-fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
+fn find_writable_cluster<'a>(world: &World<'a>) -> Option<&'a Cluster> {
     let cluster = world.observed.cluster.known()?;
     let upgrade = upgrade_status(cluster);
     (world.driver_change != DriverChange::ToOperator
@@ -29,8 +29,8 @@ fn in_progress<'a>(world: &World<'a>) -> Option<&'a Cluster> {
 }
 
 /// The message of the `Upgrading` condition, if the status does not show it with this reason.
-pub(crate) fn missing(world: &World<'_>, reason: UpgradingReason) -> Option<String> {
-    let status = &in_progress(world)?.operator()?.status;
+pub(crate) fn find_missing(world: &World<'_>, reason: UpgradingReason) -> Option<String> {
+    let status = &find_writable_cluster(world)?.operator()?.status;
     let run = world.run;
     let from = run.leaves();
     let to = &run.target.version;
@@ -66,9 +66,9 @@ pub(crate) fn may_precede(decision: &Decision, world: &World<'_>) -> bool {
 }
 
 /// The write that a stopping run still owes for the pods that are `done`.
-pub(crate) fn last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
+pub(crate) fn publish_last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     world.history.published.as_ref()?;
-    let cluster = in_progress(world)?;
+    let cluster = find_writable_cluster(world)?;
     let stored = &upgrade_status(cluster)?.completed_pods;
     let voters = world.observed.voters.known()?;
     let added = voters

@@ -1,7 +1,7 @@
 //! The steps of a run: it takes control from the operator, replaces the pods, and returns control.
 
 use super::{
-    at_rest::{complete, unheld},
+    at_rest::{complete, release_hold},
     blue_green, hand_over,
     published_progress::{publish, publish_meanwhile},
     rendering,
@@ -19,7 +19,7 @@ use crate::{
                 operation_lock::{lock_and_pause, wait_for_idle_operator},
                 published_progress,
             },
-            pinned_target::target_changed,
+            pinned_target::halt_if_changed,
         },
         safety::irreversible,
         steps::{
@@ -81,7 +81,7 @@ fn continue_rolling(world: &World<'_>, cluster: &Cluster) -> Decision {
 /// restores the update strategy, writes the final status, and returns control to the operator.
 fn finish(world: &World<'_>, cluster: &Cluster) -> Decision {
     for kind in [Pool::ReadReplicas, Pool::Voters] {
-        if let Some(decision) = unheld(world, kind) {
+        if let Some(decision) = release_hold(world, kind) {
             return decision;
         }
     }
@@ -142,16 +142,16 @@ pub(crate) fn take_control_and_guard(world: &World<'_>, cluster: &Cluster) -> Op
             "the OpenBaoCluster is being deleted, or was replaced by another with the same name",
         )));
     }
-    let changed = || target_changed(world, cluster).map(Decision::Halt);
+    let changed = || halt_if_changed(world, cluster).map(Decision::Halt);
     // Write nothing if the target changed while the command waited for confirmation.
     let is_new = !world.history.begun
         && cluster.run == Fact::Known(None)
         && !is_only_locked(world.run, cluster);
     cr_only::next(world, cluster)
         .or_else(|| is_new.then(changed).flatten())
-        .or_else(|| changed_record::decided_by(world, cluster))
+        .or_else(|| changed_record::stop_if_changed(world, cluster))
         .or_else(|| lock_and_pause(world, cluster))
         .or_else(changed)
         .or_else(|| wait_for_idle_operator(world, cluster))
-        .or_else(|| common::guard(world, || rendering::while_unpaused(world, cluster)))
+        .or_else(|| common::guard(world, || rendering::await_template(world, cluster)))
 }

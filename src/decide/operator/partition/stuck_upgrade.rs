@@ -37,7 +37,7 @@ pub(crate) fn diagnose(beginning: &Beginning<'_>, assessment: &Assessment) -> Re
         return Recovery {
             problems: problems
                 .chain(failing_pods(assessment))
-                .chain(unheld_pods(run, observed))
+                .chain(warn_of_unheld_pods(run, observed))
                 .collect(),
             next: commands(run, beginning),
         };
@@ -94,7 +94,7 @@ pub(crate) fn diagnose(beginning: &Beginning<'_>, assessment: &Assessment) -> Re
 /// Warns about outdated pods that would restart on the target version because the update strategy
 /// is `OnDelete`. The StatefulSet can be left with that strategy if baoctl crashes, for example
 /// while the operator renders the template (`docs/facts/operator.md` P45).
-fn unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
+fn warn_of_unheld_pods(run: &RunRecord, observed: &Observation) -> Option<String> {
     let voters = observed.voters.known()?;
     let is_exposed = run.kind() == RunKind::Partition(PartitionRun::Rolling)
         && voters.strategy == UpdateStrategy::OnDelete
@@ -156,7 +156,7 @@ pub(crate) fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextSt
     let has_way_back =
         (run.from_image.as_ref()).is_some_and(|it| *it != run.target.image || colours.is_some());
     let undo = (can_roll_back && !may_have_led && has_way_back)
-        .then(|| another_target::after_revert(undo, run, Some(cluster)));
+        .then(|| another_target::require_git_revert(undo, run, Some(cluster)));
     let mut pods = observed.workloads().flat_map(|set| &set.pods);
     if pods.any(|pod| is_failing_on_target(pod, run, observed)) {
         let retarget = colours.is_none();

@@ -109,7 +109,8 @@ fn blue_green_record(mut run: RunRecord, beginning: &Beginning<'_>) -> Result<Ru
         status.phase,
         Some(BlueGreenPhase::RollingBack | BlueGreenPhase::RollbackCleanup)
     );
-    let can_roll_back = !is_committed && irreversible::shut_by(&run.from, &run, observed).is_none();
+    let can_roll_back =
+        !is_committed && irreversible::find_lockout(&run.from, &run, observed).is_none();
     if can_roll_back && (is_rolling_back || !is_green_declared) {
         run = retarget_to_original(&run, None);
     }

@@ -36,14 +36,14 @@ pub(super) fn choose_run(
             _ if asked && run.kind().changes_membership() => {
                 Some("--cr-only applies to rolling upgrades only")
             }
-            DriverChange::ToOperator => hand_over::refused(&run, cluster)
-                .or_else(|| hand_over::refused_by_pods(&run, beginning.observed)),
+            DriverChange::ToOperator => hand_over::find_obstacle(&run, cluster)
+                .or_else(|| hand_over::find_obstacle_in_pods(&run, beginning.observed)),
             _ if asked && !run.cr_only => Some(
                 "this upgrade has already written to the StatefulSets; --cr-only applies only to \
                  the operator's own upgrade",
             ),
             _ if run.cr_only && !is_under_way(&run, cluster) => {
-                cr_only::refused(cluster, beginning.observed)
+                cr_only::find_obstacle(cluster, beginning.observed)
             }
             _ => None,
         };

@@ -114,8 +114,7 @@ fn an_unrelated_failure_is_still_reported() {
 fn waiving_a_cause_does_not_waive_or_hide_the_checks_that_it_blocks() {
     let findings = Healthy::new().findings(|f| {
         no_login(f, "denied");
-        f.run.waivers
-            .push(Waiver::IgnoreCheck("auth.login".into()));
+        f.run.waivers.push(Waiver::IgnoreCheck("auth.login".into()));
     });
     assert!(causes(&findings).contains(&("auth.capabilities", 0)));
 }

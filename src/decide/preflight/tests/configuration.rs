@@ -423,7 +423,8 @@ fn a_mount_of_a_removed_plugin_needs_a_replacement() {
             f.with_mount("auth", "oidc", |it| {
                 it.denied.push(("+/sys/auth".to_owned(), "read".to_owned()));
             });
-            f.run.waivers
+            f.run
+                .waivers
                 .extend((!has_trial).then(crate::decide::trial::waiver));
             f.run
                 .waivers

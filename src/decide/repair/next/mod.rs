@@ -218,7 +218,8 @@ pub(crate) fn next(step: &Step, repair: &Repair, view: &View, memory: &Memory) -
     let pinned = if is_discarding {
         pins::members(repair, set, view)
     } else {
-        migration::check_storage(repair, view).and_then(|()| pins::unchanged(repair, set, view))
+        migration::check_storage(repair, view)
+            .and_then(|()| pins::refuse_if_changed(repair, set, view))
     };
     let decision = match (pinned, pass.divergence()) {
         (Err(refusal), _) => Decision::Fail(refusal),

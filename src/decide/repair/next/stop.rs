@@ -159,7 +159,7 @@ impl Pass<'_> {
         let is_after_recovery = repair.completed().any(|it| matches!(it, Step::Lead { .. }));
         (is_after_restore || is_after_recovery)
             && repair.was_never_blocked(&pod.pod.name)
-            && pod_failure::own(pod).is_none()
+            && pod_failure::classify_server(pod).is_none()
     }
 
     pub(super) fn catch_up(self, pod: &PodName) -> Decision {

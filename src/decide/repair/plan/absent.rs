@@ -56,7 +56,7 @@ impl Draft<'_> {
         }
         // A new claim can get the old directory, and only a running server shows whether it has.
         if let Some(members) = view.list().or(view.whole.logged_members.as_ref()) {
-            let mut unfenced = absent_servers::listed(set, members);
+            let mut unfenced = absent_servers::find_listed(set, members);
             unfenced.retain(|it| !view.inventory.may_have_volume(it));
             if unfenced.len() >= quorum(members.voters().count()) {
                 let why = format!(

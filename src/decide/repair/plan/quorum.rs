@@ -221,7 +221,8 @@ impl<'a> Draft<'a> {
             return Ok(());
         };
         let run = observed.recorded_run();
-        if let Some(newer) = run.and_then(|run| irreversible::shut_by(&version, run, observed)) {
+        if let Some(newer) = run.and_then(|run| irreversible::find_lockout(&version, run, observed))
+        {
             let why = format!("{name} runs {version}, which cannot lead since {newer} has led");
             return Err(Refusal::new(why).hint(format!(
                 "Name a survivor that runs {newer}, or recreate {name} with that version"

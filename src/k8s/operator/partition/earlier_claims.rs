@@ -59,14 +59,17 @@ impl<C: Clock + 'static> Kube<C> {
             None
         };
         let run = cluster.run.known().and_then(Option::as_ref);
-        let green = self.created(&colours.green).await?;
+        let green = self.parse_creation_time(&colours.green).await?;
         // Ignore times before blue was created: they are left over from the previous upgrade.
-        let blue = self.created(&colours.blue).await?;
+        let blue = self.parse_creation_time(&colours.blue).await?;
         let evidence = [acquired, run.map(|run| run.started_at), green].into_iter();
         Ok(evidence.flatten().filter(|at| Some(*at) > blue).min())
     }
 
-    async fn created(&self, revision: &Revision) -> Result<Option<Timestamp>, PortError> {
+    async fn parse_creation_time(
+        &self,
+        revision: &Revision,
+    ) -> Result<Option<Timestamp>, PortError> {
         let name = revision.statefulset(&self.reference.name);
         let set = self.statefulset(&name, Pool::Voters, Freshness::Fresh);
         Ok(set.await?.and_then(|set| Some(set.creation_timestamp()?.0)))

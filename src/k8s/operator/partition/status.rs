@@ -111,7 +111,7 @@ pub(crate) fn failure(
 }
 
 /// Sets the phase and conditions for a run in progress.
-pub(crate) fn running(
+pub(crate) fn set_running(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
     progress: &Progress,
@@ -121,10 +121,10 @@ pub(crate) fn running(
         "Rolling upgrade from {} to {} (partition={})",
         progress.from, progress.target, progress.current_partition
     );
-    upgrading(object, plane, UpgradingReason::InProgress, &message, now);
+    set_upgrading(object, plane, UpgradingReason::InProgress, &message, now);
 }
 
-pub(crate) fn upgrading(
+pub(crate) fn set_upgrading(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
     reason: UpgradingReason,
@@ -142,7 +142,7 @@ pub(crate) fn upgrading(
 }
 
 /// Sets the conditions for a halted run.
-pub(crate) fn halted(
+pub(crate) fn set_halted(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
     halt: &Halt,
@@ -164,7 +164,7 @@ pub(crate) fn halted(
 }
 
 /// Sets the phase, version and conditions of an idle cluster, with the operator's own wording.
-pub(crate) fn at_rest(
+pub(crate) fn set_idle(
     object: &DynamicObject,
     plane: &mut Map<String, Value>,
     version: &str,

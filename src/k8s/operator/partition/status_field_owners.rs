@@ -73,7 +73,7 @@ impl Plane {
             if entry.manager.as_deref() == Some(self.manager())
                 && entry.operation.as_deref() == Some("Apply")
                 && let Some(fields) = owned(entry)
-                && let Some(Value::Object(part)) = projected(status, fields)
+                && let Some(Value::Object(part)) = project(status, fields)
             {
                 plane.extend(part);
             }
@@ -128,7 +128,7 @@ fn owned(entry: &ManagedFieldsEntry) -> Option<&Map<String, Value>> {
 }
 
 /// Returns the part of a value that a field set (`FieldsV1`) selects.
-fn projected(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
+fn project(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
     if fields.keys().all(|key| key == ".") {
         return without_nulls(value);
     }
@@ -138,7 +138,7 @@ fn projected(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
         Value::Object(map) => Some(Value::Object(
             map.iter()
                 .filter_map(|(name, value)| {
-                    let part = projected(value, inner(&format!("f:{name}"))?)?;
+                    let part = project(value, inner(&format!("f:{name}"))?)?;
                     Some((name.clone(), part))
                 })
                 .collect(),
@@ -149,7 +149,7 @@ fn projected(value: &Value, fields: &Map<String, Value>) -> Option<Value> {
                 .enumerate()
                 .filter_map(|(index, item)| {
                     let (key, fields) = fields.iter().find(|(key, _)| names(key, index, item))?;
-                    let mut part = projected(item, fields.as_object()?)?;
+                    let mut part = project(item, fields.as_object()?)?;
                     // A list item is identified by its key fields, so always include them.
                     if let (Some(key), Some(part)) = (item_key(key), part.as_object_mut()) {
                         part.extend(key);

@@ -52,7 +52,7 @@ impl<C: Clock + 'static> Kube<C> {
                 Err(error) => return Err(error),
             }
             let now = self.read_object().await?;
-            if footing(&now) != footing(&object) {
+            if select_run_fields(&now) != select_run_fields(&object) {
                 return Err(PortError::Conflict { what: self.what() });
             }
             object = now;
@@ -153,7 +153,7 @@ impl<C: Clock + 'static> Kube<C> {
         let object = self.object_of(cluster).await?;
         let now = self.clock.wall();
         let written = self.add(object, WriteMode::Real, |object, plane| {
-            status::upgrading(object, plane, reason, message, now);
+            status::set_upgrading(object, plane, reason, message, now);
         });
         written.await.map(drop)
     }
@@ -164,7 +164,7 @@ impl<C: Clock + 'static> Kube<C> {
 }
 
 /// The fields that a run depends on. Only the run's own writes should change them.
-fn footing(object: &DynamicObject) -> [Option<&Value>; 4] {
+fn select_run_fields(object: &DynamicObject) -> [Option<&Value>; 4] {
     [
         "/spec",
         "/status/upgrade",

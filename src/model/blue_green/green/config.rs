@@ -54,7 +54,10 @@ pub(crate) fn config_for(
     let mut joins = 0;
     for (at, line) in lines.iter().enumerate().take(end).skip(blocks) {
         if line.trim_start().starts_with("auto_join ") {
-            green.push(joining(line, cluster, blue).ok_or(GreenError::Line { line: at + 1 })?);
+            green.push(
+                add_blue_to_selector(line, cluster, blue)
+                    .ok_or(GreenError::Line { line: at + 1 })?,
+            );
             joins += 1;
         } else {
             green.push((*line).to_owned());
@@ -82,7 +85,7 @@ pub(crate) fn voter_config(text: &str, cluster: &str) -> Option<String> {
     is_green.then(|| voter.join("\n"))
 }
 
-/// Removes the revision that [`joining`] added to the label selector of an `auto_join` line.
+/// Removes the revision that [`add_blue_to_selector`] added to the label selector of an `auto_join` line.
 fn without_revision(line: &str, cluster: &str) -> Option<String> {
     let all = format!("label_selector=\\\"openbao.org/cluster={cluster}");
     let mut labels = [Revision::LABEL, Revision::CONTROLLER_LABEL].into_iter();
@@ -150,7 +153,7 @@ pub(super) fn setting(line: &str) -> Option<(&str, &str)> {
 }
 
 /// Adds blue's revision to the label selector of an `auto_join` line.
-fn joining(line: &str, cluster: &str, blue: &Revision) -> Option<String> {
+fn add_blue_to_selector(line: &str, cluster: &str, blue: &Revision) -> Option<String> {
     let everybody = format!("label_selector=\\\"openbao.org/cluster={cluster}\\\"");
     let (before, after) = line.split_once(&everybody)?;
     let (label, blue) = blue.selector();

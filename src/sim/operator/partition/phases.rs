@@ -129,7 +129,7 @@ impl Step<'_, '_> {
                 self.client.set_path(&name)
             } else if object_name.ends_with(green) {
                 let text = object["data"]["config.hcl"].as_str().unwrap_or_default();
-                object["data"]["config.hcl"] = json!(joining(text, self.shape, blue));
+                object["data"]["config.hcl"] = json!(build_join_config(text, self.shape, blue));
                 format!(
                     "/api/v1/namespaces/{}/configmaps/{object_name}",
                     self.shape.namespace
@@ -252,7 +252,7 @@ impl Step<'_, '_> {
 }
 
 /// The configuration with which green joins blue as non-voters (P34).
-fn joining(text: &str, shape: &Shape, blue: &str) -> String {
+fn build_join_config(text: &str, shape: &Shape, blue: &str) -> String {
     let selector = format!("openbao.org/cluster={}", shape.name);
     let mut settings = "  retry_join_as_non_voter = true\n".to_owned();
     if !shape.profile().renders_0_6 {

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{
     catch_up,
     catch_up::Subject,
-    voters::{MANAGER, RETRY_HOLD, RETRY_RESET, Voters, partitioned},
+    voters::{MANAGER, RETRY_HOLD, RETRY_RESET, Voters, build_strategy},
 };
 use crate::sim::{
     kubernetes::PodTruth,
@@ -72,6 +72,6 @@ pub(in crate::sim::operator) fn advance(
     }
     plan["complete"] = json!(true);
     let annotations = json!({ RETRY_HOLD: null, RETRY_RESET: plan.to_string() });
-    voters.patch(client, MANAGER, Some(partitioned(0)), annotations)?;
+    voters.patch(client, MANAGER, Some(build_strategy(0)), annotations)?;
     Ok(true)
 }

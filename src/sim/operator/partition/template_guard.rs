@@ -4,7 +4,8 @@
 use serde_json::{Value, json};
 
 use super::voters::{
-    DEFERRED, MANAGER, OBSERVATION, REPAIR, RETRY_HOLD, TEMPLATE, Voters, is_available, partitioned,
+    DEFERRED, MANAGER, OBSERVATION, REPAIR, RETRY_HOLD, TEMPLATE, Voters, build_strategy,
+    is_available,
 };
 use crate::sim::operator::client::{Client, PLAIN, Refused};
 
@@ -63,7 +64,7 @@ fn restore_strategy(
         None
     };
     partition.map_or(Ok(()), |partition| {
-        voters.patch(client, PLAIN, Some(partitioned(partition)), json!({}))
+        voters.patch(client, PLAIN, Some(build_strategy(partition)), json!({}))
     })
 }
 
@@ -112,7 +113,7 @@ fn marker_for(
     if repair.is_some() || voters.has_mixed_revisions() {
         return admit_correction(client, resource, voters, hash);
     }
-    let strategy = partitioned(voters.replicas());
+    let strategy = build_strategy(voters.replicas());
     voters.patch(
         client,
         MANAGER,

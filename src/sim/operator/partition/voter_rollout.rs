@@ -7,7 +7,9 @@ use super::{
     catch_up,
     catch_up::Subject,
     template_guard::is_version_pending,
-    voters::{DEFERRED, MANAGER, OBSERVATION, REPAIR, TEMPLATE, Voters, is_available, partitioned},
+    voters::{
+        DEFERRED, MANAGER, OBSERVATION, REPAIR, TEMPLATE, Voters, build_strategy, is_available,
+    },
 };
 use crate::sim::{
     kubernetes::PodTruth,
@@ -60,12 +62,17 @@ fn lower_partition(
     voters: &Voters,
 ) -> Result<(), Refused> {
     let Some(pod) = voters.pods.iter().rfind(|pod| !voters.is_updated(pod)) else {
-        return voters.patch(client, MANAGER, Some(partitioned(0)), json!({}));
+        return voters.patch(client, MANAGER, Some(build_strategy(0)), json!({}));
     };
     if voters.partition() > pod.ordinal
         && catch_up::check(client, servers, Subject::Before(pod.ordinal))?
     {
-        voters.patch(client, MANAGER, Some(partitioned(pod.ordinal)), json!({}))?;
+        voters.patch(
+            client,
+            MANAGER,
+            Some(build_strategy(pod.ordinal)),
+            json!({}),
+        )?;
         record_release(client, pod);
     }
     Ok(())
@@ -96,7 +103,7 @@ fn replace_next(
         None => {
             if catch_up::check(client, servers, Subject::All)? {
                 let annotations = json!({ REPAIR: null, OBSERVATION: null });
-                voters.patch(client, MANAGER, Some(partitioned(0)), annotations)?;
+                voters.patch(client, MANAGER, Some(build_strategy(0)), annotations)?;
             }
         }
     }

@@ -115,7 +115,7 @@ impl Voters {
 }
 
 /// The update strategy with this partition.
-pub(in crate::sim::operator) fn partitioned(partition: u32) -> Value {
+pub(in crate::sim::operator) fn build_strategy(partition: u32) -> Value {
     json!({ "type": "RollingUpdate", "rollingUpdate": { "partition": partition } })
 }
 

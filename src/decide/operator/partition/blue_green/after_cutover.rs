@@ -8,7 +8,7 @@ use super::{before_promotion, cutover, hook, member, phase, replicas, retention,
 use crate::{
     decide::{
         Decision,
-        facts::{pod_state, target_reached::at_rest_with},
+        facts::{pod_state, target_reached::is_idle_on},
         operator::partition::at_rest,
         safety::{gates, quorum, services},
         world::World,
@@ -28,11 +28,11 @@ use crate::{
 };
 
 /// The next step of the soak period. Returns `None` once it is over, and during a rollback.
-pub(super) fn soaked(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn soak(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     if sides.back {
         return None;
     }
-    if let Some(decision) = cutover::remembered(world, sides) {
+    if let Some(decision) = cutover::record_cutover(world, sides) {
         return Some(decision);
     }
     let needed = Duration::from_secs(sides.run.soak_s);
@@ -53,14 +53,14 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
         // Restore the old version in the spec. This is safe only now that blue leads and green has
         // no voters, because an operator that sees the old version immediately deletes green
         // (`docs/facts/operator.md` P33).
-        if let Some(decision) = super::declared(world, cluster) {
+        if let Some(decision) = super::declare_target(world, cluster) {
             return decision;
         }
         // Set the status to idle before removing green. In any other phase, an unpaused operator
         // would send clients to green while it is being removed, regardless of who holds the lock
         // (P32).
         if !sides.status.is_idle() {
-            return at_rest(world, sides);
+            return write_idle_status(world, sides);
         }
     } else if sides.status.phase != Some(BlueGreenPhase::Cleanup) {
         // Check the incoming side first: once `Cleanup` is written, a rollback is no longer
@@ -74,7 +74,7 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
     if let Some(decision) = retention::policy_change(sides) {
         return decision;
     }
-    if let Some(decision) = member::removed(world, sides) {
+    if let Some(decision) = member::remove(world, sides) {
         return decision;
     }
     if let Some(set) = sides.falling.set {
@@ -84,14 +84,14 @@ pub(super) fn next(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
             });
         }
         if !phase::has_stopped(set) {
-            return stopping(set);
+            return wait_for_stop(set);
         }
     }
-    at_rest(world, sides)
+    write_idle_status(world, sides)
 }
 
 /// Writes an idle status that names the incoming revision as blue and has no green revision.
-fn at_rest(world: &World<'_>, sides: &Sides<'_>) -> Decision {
+fn write_idle_status(world: &World<'_>, sides: &Sides<'_>) -> Decision {
     let image = world.run.target.image.clone();
     Decision::Act(Action::WritePhase {
         status: Box::new(BlueGreenStatus::at_rest(
@@ -113,7 +113,7 @@ fn health_blockers(world: &World<'_>, sides: &Sides<'_>) -> Vec<Blocker> {
     }
 }
 
-fn stopping(set: &Workload) -> Decision {
+fn wait_for_stop(set: &Workload) -> Decision {
     // Report the terminating pods or, if there are none, the next one to be deleted. Kubernetes
     // deletes them one at a time, highest ordinal first.
     let next = set.pods.iter().max_by_key(|pod| pod.ordinal);
@@ -134,7 +134,7 @@ fn stopping(set: &Workload) -> Decision {
 
 /// The final steps, once the status names the incoming revision as blue: record the current
 /// version, delete the remaining outgoing resources, and return control to the operator.
-pub(super) fn last(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> Decision {
+pub(super) fn finish(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> Decision {
     // Rewrite the server configuration before waiting for any pod. Green's initial configuration
     // tells a server to join blue's pods, which are now gone. A server that has lost its data could
     // not rejoin with that configuration.
@@ -142,7 +142,7 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
         return Decision::Act(action);
     }
     let version = world.run.target.version.to_string();
-    if !at_rest_with(cluster, &version) {
+    if !is_idle_on(cluster, &version) {
         // Complete the run only if the same observation shows both that every incoming pod is
         // healthy and that Raft has no unexpected member (S8).
         let mut blockers = health_blockers(world, sides);
@@ -152,10 +152,10 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
         }
         // Promote any incoming server that was demoted after the phase was written.
         let names = &sides.rising.names;
-        if let Some(decision) = member::changed(world, sides, names, MemberChange::Promote) {
+        if let Some(decision) = member::change_role(world, sides, names, MemberChange::Promote) {
             return decision;
         }
-        if let Some(decision) = replicas::at_rest(world) {
+        if let Some(decision) = replicas::finish(world) {
             return decision;
         }
         return at_rest::complete(world);
@@ -168,7 +168,7 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
         })
     };
     if let Some(set) = falling.set {
-        return retention::before_deletion(sides, set)
+        return retention::prepare_deletion(sides, set)
             .unwrap_or_else(|| delete(ColourPart::StatefulSet));
     }
     // Delete the outgoing ConfigMap, unless its StatefulSet has no revision suffix. The operator
@@ -182,7 +182,7 @@ pub(super) fn last(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> D
     if volumes.any(|volume| !volume.terminating && !retention::is_kept(sides, volume)) {
         return delete(ColourPart::Volumes);
     }
-    hook::cleared(world).unwrap_or(Decision::Act(Action::Relinquish))
+    hook::delete_job(world).unwrap_or(Decision::Act(Action::Relinquish))
 }
 
 /// Rewrites the incoming side's configuration as a voter's, if it still tells the servers to join

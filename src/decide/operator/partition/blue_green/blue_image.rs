@@ -17,7 +17,7 @@ use crate::{
 
 /// The next step to restore blue's image in a rollback. Returns `None` in an upgrade, and once
 /// blue's template and pods have the old image again.
-pub(super) fn restored(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn restore(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     if !sides.back {
         return None;
     }
@@ -52,7 +52,7 @@ pub(super) fn restored(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision>
 
 /// During a rollback, writes an idle status with the old image if `blueImage` holds a different
 /// image.
-pub(super) fn published(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn publish(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let image = &world.run.target.image;
     let stored = sides.status.blue_image.as_ref();
     (sides.back && stored.is_some_and(|stored| stored != image)).then(|| {

@@ -45,7 +45,7 @@ pub(super) fn next(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
             .iter()
             .all(|pod| sides.vote(pod) == Some(true) && !sides.is_to_lose_vote(pod));
     if nothing_left {
-        return public_service::followed(sides);
+        return public_service::wait_for_endpoints(sides);
     }
     let trouble = before_promotion::incoming_blockers(world, sides);
     if !trouble.is_empty() {
@@ -56,11 +56,12 @@ pub(super) fn next(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     }
     if !sides.back
         && !sides.votes(rising)
-        && let Some(decision) = replicas::moved(world)
+        && let Some(decision) = replicas::move_to_target(world)
     {
         return Some(decision);
     }
-    if let Some(decision) = member::changed(world, sides, &rising.names, MemberChange::Promote) {
+    if let Some(decision) = member::change_role(world, sides, &rising.names, MemberChange::Promote)
+    {
         return Some(decision);
     }
     let leader = match leader {
@@ -76,7 +77,7 @@ pub(super) fn next(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     // Demote the outgoing standbys before the step-down, so that none of them can win the election.
     // In a measurement, such a win left the cluster without a leader for 9 s
     // (`docs/facts/operator.md` P40).
-    if let Some(decision) = member::changed(world, sides, &standbys, MemberChange::Demote) {
+    if let Some(decision) = member::change_role(world, sides, &standbys, MemberChange::Demote) {
         return Some(decision);
     }
     falling_leads.then(|| stepped_down(world, sides))
@@ -110,7 +111,7 @@ fn stepped_down(world: &World<'_>, sides: &Sides<'_>) -> Decision {
     let tries = world.history.step_downs.len();
     if let Some(last) = world.history.step_downs.last() {
         if tries >= TRIES_TO_STEP_DOWN {
-            return Decision::Halt(leader_candidates::still_leads(
+            return Decision::Halt(leader_candidates::halt_for_same_leader(
                 world,
                 &leader.pod.pod,
                 tries,
@@ -148,7 +149,7 @@ fn removed_externally(world: &World<'_>, sides: &Sides<'_>) -> Vec<Blocker> {
 }
 
 /// Records the time of the cutover, unless the run record already has it.
-pub(super) fn remembered(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn record_cutover(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     if sides.run.cut_over_at.is_some() {
         return None;
     }

@@ -17,7 +17,7 @@ use crate::{
 
 /// The next step to create green. Returns `None` once its StatefulSet exists with all its replicas,
 /// and none of its pods can initialize a new cluster.
-pub(super) fn made(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn create(world: &World<'_>, cluster: &Cluster, sides: &Sides<'_>) -> Option<Decision> {
     let green = &sides.rising;
     let revision = green.revision.clone();
     if let Some(set) = green.set {

@@ -69,7 +69,7 @@ pub(super) fn next_step(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision
     }
     Some(match &job.state {
         HookState::Running => Decision::wait(Blocker::HookRunning {
-            running_ms: gates::millis(running(world, job)),
+            running_ms: gates::millis(wait_for_job(world, job)),
             limit_ms: gates::millis(hook.timeout),
         }),
         HookState::Succeeded => Decision::Act(Action::Record {
@@ -85,7 +85,7 @@ pub(super) fn next_step(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision
 
 /// Deletes this run's Job if it still exists. Once unpaused, the operator would mistake a finished
 /// Job of that name for its own (`docs/facts/operator.md` P6).
-pub(super) fn cleared(world: &World<'_>) -> Option<Decision> {
+pub(super) fn delete_job(world: &World<'_>) -> Option<Decision> {
     match &world.observed.hook {
         Fact::Unknown(why) => Some(Decision::unseen("the pre-promotion hook", why)),
         Fact::Known(Some(job)) if job.is_of(&world.run.id) && !job.terminating => {
@@ -112,7 +112,7 @@ fn deletion(job: &HookJob) -> Decision {
     })
 }
 
-fn running(world: &World<'_>, job: &HookJob) -> Duration {
+fn wait_for_job(world: &World<'_>, job: &HookJob) -> Duration {
     let since = job.started_at.unwrap_or(world.observed.at);
     Duration::try_from(world.observed.at.duration_since(since)).unwrap_or_default()
 }

@@ -42,7 +42,7 @@ const UNHEARD: Duration = Duration::from_mins(5);
 
 /// Requests `change` for the next of `pods`, or waits for the requests to take effect. Returns
 /// `None` once no pod needs the change.
-pub(super) fn changed(
+pub(super) fn change_role(
     world: &World<'_>,
     sides: &Sides<'_>,
     pods: &[PodName],
@@ -117,7 +117,7 @@ fn unheard(world: &World<'_>, pod: &PodName, change: MemberChange) -> Option<Dec
 }
 
 /// Removes the next outgoing server from Raft, once it is a non-voter.
-pub(super) fn removed(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn remove(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let peer = sides.members_of(&sides.falling).next()?;
     let pod = PodName(peer.id.clone());
     if peer.voter {
@@ -143,7 +143,7 @@ fn ask(world: &World<'_>, sides: &Sides<'_>, member: &PodName, change: MemberCha
     // Before an outgoing server is demoted, every incoming voter must be able to take over as
     // leader (S2).
     if blockers.is_empty() && change == MemberChange::Demote {
-        let unproven = |pod| leader_candidates::unproven(world, pod);
+        let unproven = |pod| leader_candidates::require_proof(world, pod);
         blockers = sides.rising.pods().iter().filter_map(unproven).collect();
     }
     if let Some(pending) = world.history.pending_step_down() {

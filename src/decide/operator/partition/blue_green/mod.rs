@@ -36,7 +36,7 @@ use crate::{
     decide::{
         Decision,
         facts::{leadership, start_steps_done::is_declared},
-        operator::pinned_target::taken_back,
+        operator::pinned_target::describe_reverted_spec,
         steps::preparing,
         world::World,
     },
@@ -55,7 +55,7 @@ use crate::{
 pub(crate) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> Decision {
     let sides = match Sides::of(world, cluster, run) {
         Ok(sides) => sides,
-        Err(unseen) => return led_unlisted(world, cluster).unwrap_or(unseen),
+        Err(unseen) => return move_service_without_members(world, cluster).unwrap_or(unseen),
     };
     if sides.back
         && let Some(decision) = preparing::snapshot(world)
@@ -64,9 +64,9 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
     }
     // Once the status and the spec both name the target, only the final cleanup remains.
     if phase::is_at_rest(&sides) && is_declared(world.run, cluster) {
-        return blue_image::restored(world, &sides)
-            .or_else(|| blue_image::published(world, &sides))
-            .unwrap_or_else(|| after_cutover::last(world, cluster, &sides));
+        return blue_image::restore(world, &sides)
+            .or_else(|| blue_image::publish(world, &sides))
+            .unwrap_or_else(|| after_cutover::finish(world, cluster, &sides));
     }
     if sides.back && sides.status.removes_blue(&sides.run.green) {
         return Decision::Halt(Halt::new(
@@ -78,18 +78,18 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
         ));
     }
     if !sides.back {
-        if let Some(what) = taken_back(world.run, cluster) {
+        if let Some(what) = describe_reverted_spec(world.run, cluster) {
             return Decision::Halt(Halt::new(HaltReason::TargetChanged, what));
         }
-        if let Some(decision) = begun(world, cluster) {
+        if let Some(decision) = begin(world, cluster) {
             return decision;
         }
-        if let Some(decision) = phase::entered(world, &sides) {
+        if let Some(decision) = phase::enter(world, &sides) {
             return decision;
         }
     }
     // Route clients to the leader first, even if green is incomplete.
-    if let Some(decision) = public_service::led(world, cluster) {
+    if let Some(decision) = public_service::follow_leader(world, cluster) {
         return decision;
     }
     if !world.history.is_role_refused
@@ -98,22 +98,22 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
         return Decision::Act(action);
     }
     if !sides.back
-        && let Some(decision) = green::made(world, cluster, &sides)
+        && let Some(decision) = green::create(world, cluster, &sides)
     {
         return decision;
     }
-    if let Some(decision) = blue_image::restored(world, &sides) {
+    if let Some(decision) = blue_image::restore(world, &sides) {
         return decision;
     }
     if let Some(decision) = cutover::next(world, &sides) {
         return decision;
     }
     if sides.back
-        && let Some(decision) = replicas::moved(world)
+        && let Some(decision) = replicas::move_to_target(world)
     {
         return decision;
     }
-    if let Some(decision) = after_cutover::soaked(world, &sides) {
+    if let Some(decision) = after_cutover::soak(world, &sides) {
         return decision;
     }
     if !sides.back && run.until < Until::Done {
@@ -128,7 +128,7 @@ pub(crate) fn next(world: &World<'_>, cluster: &Cluster, run: &BlueGreenRun) -> 
 /// If one server claims to be the leader, the Service moves to its side, even if the other servers
 /// do not report that leader yet. If the old leader has accepted a step-down and no server leads,
 /// the Service moves to the incoming side.
-fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+fn move_service_without_members(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let observed = world.observed;
     // Both StatefulSets must be visible to be sure that only one server claims to lead.
     let both = observed.voters.known().and(observed.other_colour.known());
@@ -144,16 +144,17 @@ fn led_unlisted(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     if !declared {
         return None;
     }
-    public_service::led(world, cluster).filter(|decision| matches!(decision, Decision::Act(_)))
+    public_service::follow_leader(world, cluster)
+        .filter(|decision| matches!(decision, Decision::Act(_)))
 }
 
 /// Takes the snapshot, then writes the target to the spec. From then on, green's revision matches
 /// the one that the operator would compute.
-fn begun(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    preparing::snapshot(world).or_else(|| declared(world, cluster))
+fn begin(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+    preparing::snapshot(world).or_else(|| declare_target(world, cluster))
 }
 
 /// Writes the run's target version and image to the spec, unless they are already there.
-fn declared(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+fn declare_target(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     (!is_declared(world.run, cluster)).then(|| Decision::Act(Action::declare(world.run)))
 }

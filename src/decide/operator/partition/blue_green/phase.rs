@@ -16,7 +16,7 @@ use crate::{
 ///
 /// `Cleanup` is not written until blue is due for removal, because an operator that sees that phase
 /// removes blue immediately.
-pub(super) fn entered(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn enter(world: &World<'_>, sides: &Sides<'_>) -> Option<Decision> {
     let phase = present(world, sides);
     if sides.status.phase.as_ref() == Some(&phase)
         && sides.status.green_revision.as_ref() == Some(&sides.run.green)
@@ -48,7 +48,7 @@ pub(super) fn write(world: &World<'_>, sides: &Sides<'_>, phase: BlueGreenPhase)
 /// Returns the phase that the observation implies, or the stored phase if that is further along. A
 /// problem during a phase is reported, but does not move the phase back.
 fn present(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
-    let seen = seen(world, sides);
+    let seen = derive_phase(world, sides);
     match &sides.status.phase {
         Some(written)
             if sides.status.green_revision.as_ref() == Some(&sides.run.green)
@@ -64,7 +64,7 @@ fn present(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
     }
 }
 
-fn seen(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
+fn derive_phase(world: &World<'_>, sides: &Sides<'_>) -> BlueGreenPhase {
     let rising = &sides.rising;
     let falling = &sides.falling;
     let all = |has: fn(Option<bool>) -> bool| rising.names.iter().all(|pod| has(sides.vote(pod)));

@@ -27,22 +27,22 @@ use crate::{
 /// The Service therefore moves as soon as exactly one server claims to lead. Waiting for the other
 /// servers to agree, which baoctl does before it reads the Raft configuration, would prolong the
 /// outage. In 6 of 11 step-downs on real servers, that agreement came 14-370 ms later.
-pub(super) fn led(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
+pub(super) fn follow_leader(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
     let (rising, falling) = world.run.rising_and_falling()?;
     let rising = Side::of(world, cluster, rising);
     let falling = Side::of(world, cluster, falling);
     match leadership::sole_claimant(world.observed) {
-        Some(leader) if rising.owns(&leader.pod.name) => moved(world, &rising),
+        Some(leader) if rising.owns(&leader.pod.name) => move_to(world, &rising),
         // The outgoing side still leads, so move the Service back to it if the Service has already
         // moved. If that is not possible now, for example because a pod does not respond, continue
         // without waiting. The incoming standbys forward requests to this leader.
         Some(leader) if falling.owns(&leader.pod.name) => {
             let open = world.history.pending_step_down().is_some();
-            moved(world, &falling).filter(|next| !open && matches!(next, Decision::Act(_)))
+            move_to(world, &falling).filter(|next| !open && matches!(next, Decision::Act(_)))
         }
         Some(_) => None,
         None => has_stepped_down(world, &falling)
-            .then(|| moved(world, &rising))
+            .then(|| move_to(world, &rising))
             .flatten(),
     }
 }
@@ -63,7 +63,7 @@ fn has_stepped_down(world: &World<'_>, falling: &Side<'_>) -> bool {
 ///
 /// A hung server can stay Ready for a minute, and would get its share of the clients. The other
 /// side's standbys forward to the new leader within seconds.
-fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
+fn move_to(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
     let parts = world.observed.colour_parts.known()?.as_ref()?;
     parts.services_to_move(to.revision).next()?;
     let away: Vec<Blocker> = to
@@ -81,7 +81,7 @@ fn moved(world: &World<'_>, to: &Side<'_>) -> Option<Decision> {
 }
 
 /// Waits until the Service's endpoints are exactly the ready pods of the incoming side.
-pub(super) fn followed(sides: &Sides<'_>) -> Option<Decision> {
+pub(super) fn wait_for_endpoints(sides: &Sides<'_>) -> Option<Decision> {
     let public_service = sides.parts.public_service.as_ref()?;
     let rising = &sides.rising;
     let serves = |pod: &PodName| {

@@ -21,7 +21,7 @@ use crate::{
 
 /// The next step to move the read replicas to the run's target. Returns `None` if they are all
 /// healthy and on the target, or if there are none.
-pub(crate) fn moved(world: &World<'_>) -> Option<Decision> {
+pub(crate) fn move_to_target(world: &World<'_>) -> Option<Decision> {
     if let Some(decision) = configure(world) {
         return Some(decision);
     }
@@ -66,6 +66,6 @@ pub(crate) fn configure_replicas(run: &RunRecord, observed: &Observation) -> Opt
 
 /// Upgrades the read replicas, and then restores their StatefulSet's update strategy to the
 /// operator's idle setting. Returns `None` once both are done.
-pub(crate) fn at_rest(world: &World<'_>) -> Option<Decision> {
-    moved(world).or_else(|| at_rest::unheld(world, Pool::ReadReplicas))
+pub(crate) fn finish(world: &World<'_>) -> Option<Decision> {
+    move_to_target(world).or_else(|| at_rest::release_hold(world, Pool::ReadReplicas))
 }

@@ -56,14 +56,14 @@ pub(crate) fn policy_change(sides: &Sides<'_>) -> Option<Decision> {
 
 /// The step or wait that must precede deleting the outgoing StatefulSet. Returns `None` if the
 /// deletion would not remove any claim that must be kept.
-pub(crate) fn before_deletion(sides: &Sides<'_>, set: &Workload) -> Option<Decision> {
+pub(crate) fn prepare_deletion(sides: &Sides<'_>, set: &Workload) -> Option<Decision> {
     if !keeps_any(sides) {
         return None;
     }
     if let Some(decision) = policy_change(sides) {
         return Some(decision);
     }
-    let owned = owned_by(set, sides.volumes(&sides.falling));
+    let owned = list_owned_claims(set, sides.volumes(&sides.falling));
     let owned = owned.filter(|(volume, _)| is_kept(sides, volume));
     let mut volumes: Vec<String> = owned.map(|(volume, _)| volume.name.clone()).collect();
     volumes.dedup();
@@ -83,7 +83,7 @@ pub(crate) fn before_deletion(sides: &Sides<'_>, set: &Workload) -> Option<Decis
 
 /// Returns the claims that deleting this StatefulSet or its pods would garbage-collect, each with
 /// the UID of that owner.
-fn owned_by<'a>(
+fn list_owned_claims<'a>(
     set: &'a Workload,
     volumes: &'a [Volume],
 ) -> impl Iterator<Item = (&'a Volume, &'a String)> {
@@ -126,5 +126,5 @@ pub(crate) fn disown_commands(
         Some(_) => &parts.green_volumes,
         None => &parts.blue_volumes,
     };
-    owned_by(set, volumes).map(command).collect()
+    list_owned_claims(set, volumes).map(command).collect()
 }

@@ -34,8 +34,12 @@ pub(crate) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
     );
     // Once a server of the target version has been the leader, no older version can be, so the only
     // option is to finish the upgrade.
-    if irreversible::shut_by(from, run, &preflight.survey.observed).is_some() {
-        let step = without_operator(waiving(run.clone(), CHECK), cluster, "Finish the upgrade");
+    if irreversible::find_lockout(from, run, &preflight.survey.observed).is_some() {
+        let step = without_operator(
+            add_waiver(run.clone(), CHECK),
+            cluster,
+            "Finish the upgrade",
+        );
         return Finding::fail(CHECK, message).steps([step]);
     }
     let is_split =
@@ -59,7 +63,7 @@ pub(crate) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
         steps.push(NextStep::run(
             "To upgrade in one run instead, after which the operator restarts every pod again \
              without a step-down",
-            UpgradeLine::to_start(&waiving(run.clone(), CHECK), reference),
+            UpgradeLine::to_start(&add_waiver(run.clone(), CHECK), reference),
         ));
     }
     if preflight.resuming {
@@ -86,7 +90,7 @@ fn without_operator(mut run: RunRecord, cluster: &Cluster, description: &str) ->
         )
     };
     if cluster.verifies_images() {
-        run = waiving(waiving(run, CHECK), CheckId::ImageVerification);
+        run = add_waiver(add_waiver(run, CHECK), CheckId::ImageVerification);
     }
     NextStep::run(description, UpgradeLine::to_start(&run, &cluster.reference))
 }
@@ -114,7 +118,7 @@ fn from_intermediate(run: &RunRecord) -> RunRecord {
     second
 }
 
-fn waiving(mut run: RunRecord, check: CheckId) -> RunRecord {
+fn add_waiver(mut run: RunRecord, check: CheckId) -> RunRecord {
     let waiver = Waiver::IgnoreCheck(check);
     if !run.waives(&waiver) {
         run.waivers.push(waiver);

@@ -22,8 +22,8 @@ use crate::{
 const VERIFICATION: CheckId = CheckId::ImageVerification;
 const PINNED: CheckId = CheckId::ImagePinned;
 
-fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
-    rendering::needed(
+fn find_reason(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
+    rendering::find_need(
         preflight.run,
         &preflight.survey.observed,
         DriverChange::None,
@@ -31,13 +31,13 @@ fn needed(preflight: &Preflight<'_>) -> Option<rendering::Reason> {
 }
 
 fn is_rendered_by_operator(preflight: &Preflight<'_>, cluster: &Cluster) -> bool {
-    needed(preflight).is_some()
+    find_reason(preflight).is_some()
         && !template_waiver::is_waived(preflight.run)
         && !template_waiver::is_refused(preflight.run, cluster)
 }
 
 pub(crate) fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
-    let Some(reason) = needed(preflight) else {
+    let Some(reason) = find_reason(preflight) else {
         return Finding::pass(CHECK, "the operator starts no rollout after the run");
     };
     if template_waiver::is_waived(preflight.run) {
@@ -124,7 +124,7 @@ pub(crate) fn verification(preflight: &Preflight<'_>, cluster: &Cluster) -> Find
     })
 }
 
-pub(crate) fn pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
+pub(crate) fn check_pinned(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding {
     if let Some(finding) = job_images::check_digests(preflight, cluster) {
         return finding;
     }

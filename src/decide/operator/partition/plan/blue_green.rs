@@ -4,7 +4,7 @@ use crate::{
     decide::{
         facts::{
             leadership,
-            start_steps_done::{is_declared, is_locked, is_recorded, seen},
+            start_steps_done::{is_cluster, is_declared, is_locked, is_recorded},
             versions::is_one_way,
         },
         operator::partition::blue_green::{allow_labels, must_retain},
@@ -64,9 +64,9 @@ pub(crate) fn outline(
         draft.add_step(format!("save a Raft snapshot to {file} and verify it"));
     }
     if run.abandoned.is_some() {
-        draft.back();
+        draft.add_rollback();
     } else {
-        draft.forward();
+        draft.add_upgrade();
     }
     let steps = draft.steps;
     let point_of_no_return = draft.point_of_no_return;
@@ -111,7 +111,7 @@ impl<'a> Draft<'a> {
             return;
         }
         let resource = format!("openbaocluster/{}", self.cluster);
-        let text = if seen(self.observed, |it| {
+        let text = if is_cluster(self.observed, |it| {
             it.is_locked_for_upgrade() && !it.is_paused()
         }) {
             "record the run, pause the operator and take over its operation lock"
@@ -124,12 +124,12 @@ impl<'a> Draft<'a> {
         );
     }
 
-    fn forward(&mut self) {
+    fn add_upgrade(&mut self) {
         let run = self.run;
         let colours = self.colours;
         let resource = format!("openbaocluster/{}", self.cluster);
         let green = colours.green.statefulset(self.cluster);
-        if !seen(self.observed, |cluster| is_declared(run, cluster)) {
+        if !is_cluster(self.observed, |cluster| is_declared(run, cluster)) {
             self.write(
                 &Action::declare(run).to_string(),
                 format!("{resource} spec.version, spec.image, status.blueGreen"),
@@ -265,7 +265,7 @@ impl<'a> Draft<'a> {
         sets.any(|set| set.name == name && set.replicas > 0)
     }
 
-    fn back(&mut self) {
+    fn add_rollback(&mut self) {
         let colours = self.colours;
         let green = colours.green.statefulset(self.cluster);
         let blue = colours.blue.statefulset(self.cluster);

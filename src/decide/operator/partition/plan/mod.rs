@@ -5,7 +5,7 @@ pub(crate) mod writes;
 
 use crate::{
     decide::{
-        facts::start_steps_done::{is_declared, is_locked, is_recorded, seen},
+        facts::start_steps_done::{is_cluster, is_declared, is_locked, is_recorded},
         operator::partition::rendering,
         planning::outline::Draft,
         steps::statefulset_step::is_held,
@@ -33,7 +33,7 @@ pub(crate) fn outline(run: &RunRecord, observed: &Observation, order_reason: &st
     } else {
         draft.take_control(find_unheld(run, observed));
     }
-    let reason = rendering::due(run, observed, DriverChange::None);
+    let reason = rendering::find_unwaived_need(run, observed, DriverChange::None);
     let mut rendering = reason.map(|it| rendering::plan_step(&draft.cluster, it));
     let first = rendering.take_if(|_| !rendering::has_image(run, observed));
     draft.steps.extend(first);
@@ -108,7 +108,7 @@ impl Draft<'_> {
             let writes = format!("statefulset/{name} spec.updateStrategy");
             self.steps.push(PlanStep::writing(&text, writes).internal());
         }
-        let is_selected = seen(self.observed, |cluster| is_declared(run, cluster));
+        let is_selected = is_cluster(self.observed, |cluster| is_declared(run, cluster));
         if !is_selected && !run.is_restart() {
             self.write(
                 &Action::declare(run).to_string(),

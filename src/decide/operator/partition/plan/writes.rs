@@ -102,7 +102,7 @@ fn of_pool(run: &RunRecord, observed: &Observation, pool: Pool) -> Vec<Action> {
     // Skip the image write if the operator pinned a digest, because admission may deny the tag.
     let is_pinned =
         run.target.admitted_image.is_some() && run.target.admitted_image == workload.image;
-    if !is_pinned && rendering::due(run, observed, DriverChange::None).is_none() {
+    if !is_pinned && rendering::find_unwaived_need(run, observed, DriverChange::None).is_none() {
         writes.push(set_image(run, pool));
     }
     writes.extend(release(run, observed, pool, workload));

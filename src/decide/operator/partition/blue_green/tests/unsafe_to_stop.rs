@@ -16,7 +16,10 @@ fn stopping_is_unsafe_only_from_the_step_down_until_the_old_leader_is_demoted() 
     let mut stage = Stage::of("2.6.2");
     let mut unsafe_acts = Vec::new();
     stage.run_until(|stage, decision| {
-        assert_eq!(safe_to_unpause::before_leaving(&stage.world.world()), None);
+        assert_eq!(
+            safe_to_unpause::hold_before_leaving(&stage.world.world()),
+            None
+        );
         if let Decision::Act(action) = decision
             && !safe(stage)
         {
