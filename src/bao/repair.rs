@@ -32,6 +32,8 @@ use crate::{
 /// The longest time that baoctl relies on a marker. A marker is a wrapping token that is created
 /// before a restore: once the token is gone, the snapshot has been applied. The limit is one hour
 /// less than `MARKER_TTL`, so that an expired token is not mistaken for a completed restore.
+///
+/// A marker that an administrator revokes cannot be told from an applied snapshot.
 const MARKER_LIFE: Duration = Duration::from_hours(23);
 const MARKER_TTL: &str = "24h";
 

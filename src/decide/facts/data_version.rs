@@ -91,6 +91,8 @@ pub(crate) fn guess(
 
 /// Drops the guess that a cure is irreversible, once the user has accepted its version and the broken pods
 /// already have it. That is usual for a cluster that was upgraded earlier, and no snapshot is possible.
+///
+/// A downgrade can then be missed. That loses no data, but leaves a server that cannot lead.
 pub(crate) fn drop_guess(
     run: &mut RunRecord,
     pods: &[PodName],

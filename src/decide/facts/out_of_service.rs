@@ -22,6 +22,7 @@ pub(crate) fn move_servers<'a>(
         .filter_map(|it| observed.pod(it))
         .collect();
     let reach = pods.iter().map(|it| inventory.reach(&it.pod.name)).min()?;
+    // The taint deletes every pod on the node, so it must not reach a Ready server.
     let is_shared = |node: &str| {
         let mut all = observed.workloads().flat_map(|set| &set.pods);
         all.any(|it| it.ready && it.node.as_deref() == Some(node))

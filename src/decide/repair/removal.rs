@@ -33,6 +33,8 @@ pub(super) fn may_remove<'a>(pod: &PodName, view: &'a View) -> Result<&'a Pod, S
             },
         );
     }
+    // A server that stays in the Raft configuration rejoins as a voter without data, so all other
+    // voters must be healthy.
     if view.removal != Removal::Required {
         let mut others = view.assessment.servers.iter().filter(|it| {
             it.pod != *pod && view.observed.possible_voters().any(|voter| voter == it.pod)

@@ -37,6 +37,8 @@ pub(super) fn consequences(repair: &Repair, view: &View) -> Vec<String> {
 }
 
 /// The steps of a restore into running servers.
+///
+/// Every server restarts, because a running standby keeps granting access by its old policies.
 pub(super) fn upload_steps(leader: &PodName, view: &View) -> Vec<Step> {
     let id = view.health(leader).and_then(|it| it.cluster_id.clone());
     let replicate = Step::Replicate {

@@ -28,6 +28,8 @@ use crate::{
 };
 
 /// The leader and the new standbys, if they must be compared before this decision.
+///
+/// This finds a missing or broken plugin while the run can still be rolled back.
 pub(crate) fn to_compare<'a>(
     decision: &Decision,
     world: &World<'a>,

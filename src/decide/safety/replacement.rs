@@ -170,6 +170,8 @@ pub(crate) fn doubt(replacement: &Replacement, situation: Situation) -> Option<F
     refused
 }
 
+/// A policy that refuses the running template too may exempt the StatefulSet controller, so its
+/// refusal of this user's dry run is only a warning.
 fn admission(replacement: &Replacement, situation: Situation) -> Option<Finding> {
     let Admission::Refused { error, running } = &replacement.admission else {
         return None;
@@ -217,6 +219,8 @@ fn probe(replacement: &Replacement) -> Option<Finding> {
     })
 }
 
+/// If the pod's volumes can move, an autoscaler may add a node for it, so the lack of a node is
+/// usually only a warning.
 fn check_scheduling(replacement: &Replacement, situation: Situation) -> Option<Finding> {
     let pod = &replacement.pod;
     let (node, why, elsewhere) = match &replacement.scheduling {

@@ -60,6 +60,9 @@ pub(crate) struct FirstSeen {
 }
 
 /// Waits until one of the new pods has worked for the `window` in which a liveness probe can first stop it.
+///
+/// Nothing else tests such a probe: a command can pass on the trial's leader and fail on a standby,
+/// and the trial runs no sidecar.
 pub(crate) fn outlive_probe<'a>(
     pods: impl Iterator<Item = (&'a PodName, &'a FirstSeen)>,
     window: Duration,

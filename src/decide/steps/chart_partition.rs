@@ -52,6 +52,9 @@ pub(crate) fn descends(run: &RunRecord, set: &Workload) -> bool {
 }
 
 /// The action that holds every pod, unless they are held. A run does this before it stops.
+///
+/// A lower partition would keep a lost pod on the new template, but would let `helm rollback`
+/// downgrade every upgraded pod.
 pub(crate) fn hold(world: &World<'_>) -> Option<Action> {
     let set = world.observed.voters.known()?;
     (is_written(world.run, world.observed) && set.partition()? < ALL_PODS).then_some(HOLD)

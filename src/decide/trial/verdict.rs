@@ -182,6 +182,8 @@ pub(crate) fn judge_shared_failure(
     let tries_restart = matches!(assignment.reason, Reason::Requested | Reason::UnwatchedSeal)
         && design.unchanged.image
         && design.changes.is_empty();
+    // If the seal rejects the credentials, every restarted server fails, so a spare one does not
+    // excuse the failure.
     let is_rejected =
         lack::of(&symptom) == Some(Lack::SealAccess) && difference(design, Route::Any).is_none();
     if assignment.has_spare && !tries_restart && !is_rejected || server == Witness::Has {

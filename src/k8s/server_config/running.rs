@@ -21,6 +21,9 @@ pub(in crate::k8s) const COMPARED_AT: &str = "baoctl.openbao.org/config-compared
 
 /// When baoctl last gave this pod a revision or [`COMPARED_AT`]. It does so only after it has found
 /// the configuration unchanged, which a user who may not read the container's copy cannot find out.
+///
+/// Kubernetes records whole seconds, so that user misses a change that follows within the same
+/// second.
 pub(super) fn last_compared(pod: &Pod) -> Option<Timestamp> {
     let mut own = pod
         .managed_fields()

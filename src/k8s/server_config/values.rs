@@ -54,6 +54,8 @@ fn literal(text: &str) -> String {
 
 /// The lines that set the template's init containers, if the one for the Raft directory must be added or removed.
 /// To the chart's admission policy, it proves that the server is on Raft.
+///
+/// Before OpenBao 2.7, a server exits if that directory is missing, as on a new volume.
 fn init_containers(set: &StatefulSet, store: &Store) -> Option<String> {
     const NAME: &str = "raft-directory";
     let server = statefulsets::server(set)?;

@@ -93,6 +93,9 @@ impl Vantage {
     }
 
     /// Tests the seal, the registries that a new pod downloads from, and the new audit sinks.
+    ///
+    /// The trial's pod lacks the labels that select the servers, so other network policies can
+    /// apply to it, and only a server's connection shows what its replacement can reach.
     pub(super) async fn test_destinations<C: Clock + 'static>(
         &self,
         kube: &Kube<C>,
