@@ -2,6 +2,7 @@
 //! unattended command also tests that the next change could be applied.
 
 use super::{Exit, Next, Upgrade};
+use crate::model::cluster::Cluster;
 use crate::{
     bao::Transport,
     commands::{
@@ -240,7 +241,7 @@ fn keeps_older_pods(observed: &Observation) -> bool {
     let is_blue_green = observed
         .cluster
         .known()
-        .is_some_and(|it| it.uses_blue_green());
+        .is_some_and(Cluster::uses_blue_green);
     is_blue_green
         && (observed.voters.known())
             .is_some_and(|it| !it.is_observed() || it.outdated().next().is_some())

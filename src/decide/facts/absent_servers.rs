@@ -110,15 +110,14 @@ pub(crate) fn scale_back(
     };
     let names: Vec<&str> = pods.iter().map(PodName::as_str).collect();
     // After `kubectl scale`, Helm 4 reports a conflict when the values change the replica count.
-    let values = cluster
-        .has_user_template()
-        .then(|| {
-            format!(
-                ", set server.ha.replicas to {replicas} in your Helm values and apply them. If \
-                 they already have that number, run"
-            )
-        })
-        .unwrap_or_default();
+    let values = if cluster.has_user_template() {
+        format!(
+            ", set server.ha.replicas to {replicas} in your Helm values and apply them. If they \
+             already have that number, run"
+        )
+    } else {
+        String::new()
+    };
     let description = format!(
         "The StatefulSet was scaled down. To start {} again{values}",
         names.join(", ")

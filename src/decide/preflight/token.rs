@@ -55,12 +55,11 @@ pub(super) fn login(preflight: &Preflight<'_>) -> Finding {
     if preflight.intent.lacks_plain_http_consent {
         return finding.remedy("Add --allow-plain-http to this command");
     }
-    // On a Helm chart cluster, also explain how to create a token. Only the operator provides a
-    // login, so the user may not have one yet.
-    if !preflight.run.kind().has_operator_login() {
-        finding.steps(creation(preflight))
-    } else {
+    // Without the operator's login, the user may not have a token yet, so explain how to create one.
+    if preflight.run.kind().has_operator_login() {
         finding
+    } else {
+        finding.steps(creation(preflight))
     }
 }
 

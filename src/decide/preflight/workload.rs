@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::{Preflight, Problems, evaluate_fact, print_role};
+use crate::model::cluster::Cluster;
 use crate::{
     decide::{safety::gates, steps::chart_partition},
     model::{
@@ -55,7 +56,7 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
     }
     let coloured = preflight.run.kind().changes_membership();
     let cluster = preflight.survey.observed.cluster.known();
-    let has_colours = cluster.is_some_and(|cluster| cluster.uses_blue_green());
+    let has_colours = cluster.is_some_and(Cluster::uses_blue_green);
     if coloured && preflight.resuming && workload.replicas == 0 {
         return Finding::pass(ID, format!("{} is being removed", workload.name));
     }

@@ -25,7 +25,6 @@ pub enum ImageFailurePolicy {
 
 /// The settings that a Helm chart cluster lacks. `ClusterSpec` has the others.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize)]
-#[expect(clippy::struct_excessive_bools, reason = "independent settings")]
 pub struct OperatorSpec {
     /// `spec.paused`; `None` when absent.
     pub paused: Option<bool>,

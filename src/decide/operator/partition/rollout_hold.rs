@@ -20,6 +20,7 @@
 //! `OrderedReady`, no pod is created until all lower ordinals are available, so a value left behind
 //! by a run would keep a lost pod from being recreated.
 
+use crate::model::cluster::Cluster;
 use crate::{
     decide::{
         Decision,
@@ -77,7 +78,7 @@ pub fn list_outdated_again<'a>(
 /// `OnDelete`.
 pub(crate) fn is_on_delete_at_rest(world: &World<'_>, kind: Pool) -> bool {
     let cluster = world.observed.cluster.known();
-    let coloured = cluster.is_some_and(|cluster| cluster.uses_blue_green());
+    let coloured = cluster.is_some_and(Cluster::uses_blue_green);
     world.run.is_restart() && kind == Pool::Voters && coloured
 }
 
