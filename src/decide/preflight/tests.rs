@@ -185,7 +185,12 @@ fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
     let mut ids: Vec<&str> = findings.iter().map(|finding| finding.id.as_str()).collect();
     let mut listed: Vec<&str> = CheckId::ALL
         .iter()
-        .filter(|it| matches!(it.rules().scope, Scope::All | Scope::Operator))
+        .filter(|it| {
+            matches!(
+                it.rules().scope,
+                Scope::All | Scope::Operator | Scope::Partition
+            )
+        })
         .map(|it| it.as_str())
         .collect();
     ids.sort_unstable();

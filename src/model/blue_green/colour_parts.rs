@@ -73,7 +73,7 @@ impl ColourParts {
         let text = &self.blue_config.as_ref()?.text;
         let name = &cluster.reference.name;
         Some(green::config_for(
-            cluster.operator()?.profile,
+            cluster.operator()?.profile.delays_green_elections(),
             text,
             name,
             blue,

@@ -1,7 +1,7 @@
 //! Derives green's server configuration from blue's.
 
 use super::GreenError;
-use crate::model::{blue_green::revision::Revision, operator::profile::OperatorProfile};
+use crate::model::blue_green::revision::Revision;
 
 /// The settings that green adds to blue's storage stanza. `retry_join_as_non_voter` makes a green
 /// server join as a non-voter. `election_timeout`, which only older operators add, keeps the server
@@ -21,17 +21,17 @@ const SETTINGS: [(&str, &str); 2] = [
 ///
 /// Blue's configuration is not in the format that the operator generates.
 pub fn config(text: &str, cluster: &str, blue: &Revision) -> Result<String, GreenError> {
-    config_for(OperatorProfile::default(), text, cluster, blue)
+    config_for(true, text, cluster, blue)
 }
 
-/// Like `config`, for a specific operator version.
+/// Like `config`, but only older operators set `delays_elections`.
 pub(crate) fn config_for(
-    operator: OperatorProfile,
+    delays_elections: bool,
     text: &str,
     cluster: &str,
     blue: &Revision,
 ) -> Result<String, GreenError> {
-    let added = if operator.delays_green_elections() {
+    let added = if delays_elections {
         &SETTINGS[..]
     } else {
         &SETTINGS[..1]
@@ -165,7 +165,7 @@ fn add_blue_to_selector(line: &str, cluster: &str, blue: &Revision) -> Option<St
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::model::operator::profile::{OperatorGeneration, Protocol};
+    use crate::model::operator::profile::{OperatorGeneration, OperatorProfile, Protocol};
 
     const BLUE: &str = r#"ui = true
 storage "raft" {
@@ -210,7 +210,8 @@ service_registration "kubernetes" {
             ..OperatorProfile::default()
         };
         let blue = Revision::named("b1").expect("a revision");
-        let green = config_for(operator, BLUE, "prod", &blue).expect("green");
+        let green =
+            config_for(operator.delays_green_elections(), BLUE, "prod", &blue).expect("green");
         assert!(green.contains("retry_join_as_non_voter") && !green.contains("election_timeout"));
         assert_eq!(voter_config(&green, "prod").as_deref(), Some(BLUE));
     }
