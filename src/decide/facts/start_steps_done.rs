@@ -10,13 +10,16 @@ use crate::model::{
 };
 
 /// Whether the cluster resource was observed and satisfies `what`.
-pub(crate) fn is_cluster(observed: &Observation, what: impl FnOnce(&Cluster) -> bool) -> bool {
+pub(crate) fn cluster_satisfies(
+    observed: &Observation,
+    what: impl FnOnce(&Cluster) -> bool,
+) -> bool {
     observed.cluster.known().is_some_and(what)
 }
 
 /// Whether the run holds the operation lock.
 pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
-    is_cluster(observed, |cluster| {
+    cluster_satisfies(observed, |cluster| {
         let lock = cluster.lock();
         lock.is_some_and(|lock| lock.holder == run.holder())
     })
@@ -25,7 +28,7 @@ pub(crate) fn is_locked(run: &RunRecord, observed: &Observation) -> bool {
 /// Whether the record stored in the cluster equals `run`, and the operator is paused if the run
 /// requires that.
 pub(crate) fn is_recorded(run: &RunRecord, observed: &Observation) -> bool {
-    is_cluster(observed, |cluster| {
+    cluster_satisfies(observed, |cluster| {
         let stored = cluster.run.known().and_then(Option::as_ref);
         !run.is_unpaused(cluster) && stored == Some(run)
     })
@@ -46,7 +49,7 @@ pub(crate) fn has_set_its_image(run: &RunRecord, voters: &Workload) -> bool {
 
 /// Whether the cluster is known to have no run record.
 pub(crate) fn is_unrecorded(observed: &Observation) -> bool {
-    is_cluster(observed, |cluster| cluster.run == Fact::Known(None))
+    cluster_satisfies(observed, |cluster| cluster.run == Fact::Known(None))
 }
 
 /// Whether the spec declares the run's target version and image.

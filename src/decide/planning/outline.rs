@@ -4,8 +4,8 @@
 use crate::{
     decide::{
         facts::{
-            downtime, leadership, start_steps_done::is_cluster, target_reached::asks_for_target,
-            versions::is_one_way,
+            downtime, leadership, start_steps_done::cluster_satisfies,
+            target_reached::asks_for_target, versions::is_one_way,
         },
         platform,
         preflight::{config::to_be_replaced, services::sent_to_sealed_pods},
@@ -176,7 +176,7 @@ impl<'a> Draft<'a> {
         let is_set = voters.is_some_and(|voters| run.target.is_image(voters.image.as_deref()));
         run.order == Order::ReverseOrdinal
             && !is_set
-            && !is_cluster(self.observed, |cluster| asks_for_target(run, cluster))
+            && !cluster_satisfies(self.observed, |cluster| asks_for_target(run, cluster))
             && self
                 .leader
                 .is_some_and(|leader| leader.ordinal != 0 && !runs_the_target(run, leader))

@@ -275,7 +275,8 @@ impl<K: Kube, B: BaoNodes + RepairNodes, C: Clock> Repairer<'_, K, B, C> {
             // every other request fails. Report why the members could not be read, which is more
             // useful than a list of missing capabilities.
             if view.observed.membership.unknown().is_some() && login.capabilities.is_empty() {
-                self.ports().nodes.membership(leader, &[]).await?;
+                let pods: Vec<_> = view.observed.possible_voters().collect();
+                self.ports().nodes.membership(leader, &pods).await?;
             }
             check_token(&login, &needed)?;
         }

@@ -4,7 +4,7 @@ use crate::{
     decide::{
         facts::{
             leadership,
-            start_steps_done::{is_cluster, is_declared, is_locked, is_recorded},
+            start_steps_done::{cluster_satisfies, is_declared, is_locked, is_recorded},
             versions::is_one_way,
         },
         operator::partition::blue_green::{allow_labels, must_retain},
@@ -111,7 +111,7 @@ impl<'a> Draft<'a> {
             return;
         }
         let resource = format!("openbaocluster/{}", self.cluster);
-        let text = if is_cluster(self.observed, |it| {
+        let text = if cluster_satisfies(self.observed, |it| {
             it.is_locked_for_upgrade() && !it.is_paused()
         }) {
             "record the run, pause the operator and take over its operation lock"
@@ -129,7 +129,7 @@ impl<'a> Draft<'a> {
         let colours = self.colours;
         let resource = format!("openbaocluster/{}", self.cluster);
         let green = colours.green.statefulset(self.cluster);
-        if !is_cluster(self.observed, |cluster| is_declared(run, cluster)) {
+        if !cluster_satisfies(self.observed, |cluster| is_declared(run, cluster)) {
             self.write(
                 &Action::declare(run).to_string(),
                 format!("{resource} spec.version, spec.image, status.blueGreen"),

@@ -5,7 +5,7 @@ pub(crate) mod writes;
 
 use crate::{
     decide::{
-        facts::start_steps_done::{is_cluster, is_declared, is_locked, is_recorded},
+        facts::start_steps_done::{cluster_satisfies, is_declared, is_locked, is_recorded},
         operator::partition::rendering,
         planning::outline::Draft,
         steps::statefulset_step::is_held,
@@ -108,7 +108,7 @@ impl Draft<'_> {
             let writes = format!("statefulset/{name} spec.updateStrategy");
             self.steps.push(PlanStep::writing(&text, writes).internal());
         }
-        let is_selected = is_cluster(self.observed, |cluster| is_declared(run, cluster));
+        let is_selected = cluster_satisfies(self.observed, |cluster| is_declared(run, cluster));
         if !is_selected && !run.is_restart() {
             self.write(
                 &Action::declare(run).to_string(),
