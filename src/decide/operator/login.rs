@@ -1,12 +1,9 @@
 //! The advice about the operator's login, and about its roles after a restore.
 
 use crate::{
-    decide::{
-        operator::unknown_protocol,
-        repair::{
-            View,
-            origin::{self, Origin},
-        },
+    decide::repair::{
+        View,
+        origin::{self, Origin},
     },
     model::{
         advice::{command::Command, next_step::NextStep},
@@ -30,12 +27,14 @@ pub(crate) fn create_account(failure: &LoginFailure, cluster: &Cluster) -> Optio
     let needs_operator = (cluster.operator())
         .is_some_and(|it| it.profile.marks_owned_objects() && !it.profile.keeps_unmarked_objects());
     let preflight = Command::baoctl("preflight", &cluster.reference).arg("--trial");
-    (is_missing && !unknown_protocol::is_unknown(cluster)).then(|| {
-        NextStep::run(
-            "To create the login's ServiceAccount, run once with the Role for upgrades",
-            preflight.args(needs_operator.then_some("--as-operator")),
-        )
-    })
+    (is_missing && (cluster.operator()).is_none_or(|it| it.profile.creates_upgrade_login())).then(
+        || {
+            NextStep::run(
+                "To create the login's ServiceAccount, run once with the Role for upgrades",
+                preflight.args(needs_operator.then_some("--as-operator")),
+            )
+        },
+    )
 }
 
 /// The steps after a restore that may have brought the operator's roles of another OpenBaoCluster. Until they

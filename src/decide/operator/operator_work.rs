@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use crate::model::operator::profile::Protocol;
 use crate::{
     decide::{
         facts::pod_failure,
@@ -46,7 +47,12 @@ pub(crate) fn under_way(observed: &Observation) -> Option<OperatorWork> {
         progress,
         patience: if runs { STEP } else { SILENCE },
     };
-    if observed.workloads().any(|it| rolls_out(it, is_unpaused)) {
+    let is_restarting = match cluster.operator()?.profile.protocol {
+        Protocol::Partition(_) | Protocol::Unknown => {
+            observed.workloads().any(|it| rolls_out(it, is_unpaused))
+        }
+    };
+    if is_restarting {
         let left = observed.workloads().flat_map(Workload::outdated).count();
         return Some(work("finish its restart of the pods", left));
     }

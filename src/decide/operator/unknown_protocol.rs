@@ -8,11 +8,11 @@ use crate::model::{
     advice::{command::Command, next_step::NextStep},
     cluster::Cluster,
     fact::Fact,
-    operator::profile::{OperatorProfile, Protocol},
+    operator::profile::OperatorProfile,
 };
 
 pub(crate) fn is_unknown(cluster: &Cluster) -> bool {
-    (cluster.operator()).is_some_and(|it| it.profile.protocol == Protocol::Unknown)
+    (cluster.operator()).is_some_and(|it| !it.profile.is_supported())
 }
 
 /// Why no upgrade or repair may change the cluster, and what works instead.

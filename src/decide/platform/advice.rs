@@ -30,7 +30,9 @@ use crate::{
 pub(crate) fn find_problems(observed: &Observation) -> Vec<Problem> {
     match observed.cluster.known().map(Cluster::platform) {
         None | Some(Platform::Chart) => Vec::new(),
-        Some(Platform::Operator(_)) => operator::problems::problems(observed),
+        Some(Platform::Operator(profile)) => match profile.protocol {
+            Protocol::Partition(_) | Protocol::Unknown => operator::problems::problems(observed),
+        },
     }
 }
 
@@ -38,7 +40,9 @@ pub(crate) fn find_problems(observed: &Observation) -> Vec<Problem> {
 pub(crate) fn admit_repair(cluster: &Cluster) -> Result<(), Refusal> {
     match cluster.platform() {
         Platform::Chart => Ok(()),
-        Platform::Operator(_) => operator::repair::admit(cluster),
+        Platform::Operator(profile) => match profile.protocol {
+            Protocol::Partition(_) | Protocol::Unknown => operator::repair::admit(cluster),
+        },
     }
 }
 

@@ -219,7 +219,7 @@ fn is_left_unready(world: &World<'_>, workload: &Workload, pod: &Pod) -> bool {
     };
     let has_new_template = pod.revision != workload.update_revision
         && (workload.partition().is_none() || pod.revision != workload.current_revision);
-    world.run.kind().has_user_template()
+    world.run.kind().recreates_on_target()
         && !pod.ready
         && is_from_run(pod, world.run)
         && (has_new_template || world.run.restarts(&pod.pod))

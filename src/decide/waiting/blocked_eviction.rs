@@ -77,7 +77,7 @@ pub(crate) fn advice(
     )];
     // Suggest deleting the pods only if they would be recreated from the latest template. Below a
     // partition, a deleted pod returns on the old revision.
-    if run.kind().has_user_template() || voters.current_revision == voters.update_revision {
+    if run.kind().recreates_on_target() || voters.current_revision == voters.update_revision {
         let command = Command::kubectl(namespace, "delete pod").args(broken);
         lines.push(NextStep::run(
             "Or delete the failed pods, which serve no clients",

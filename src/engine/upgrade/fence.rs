@@ -108,7 +108,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                 format!("cannot read the run record: {why}"),
             )),
             Fact::Known(Some(_)) => match cluster.lock() {
-                Some(lock) if lock.holder != self.run.holder() => {
+                Some(lock) if self.run.kind().holds_lock() && lock.holder != self.run.holder() => {
                     taken(describe_lock_holder(lock, &self.run, &cluster))
                 }
                 _ => Claim::Ours(Box::new(cluster)),

@@ -174,7 +174,7 @@ checks! {
         .when(Always).needs(&[Voters]).excused_by(&[StartingPod, Cure, Correction, FormerMember]);
     WorkloadRevisionsClean "workload.revisions-clean" OfVoters(rollout::revisions_clean),
         check("all pods run the current revision of the template")
-        .only(Operator).needs(&[Voters]);
+        .only(Partition).needs(&[Voters]);
     WorkloadTerminationGrace "workload.termination-grace" OfVoters(workload::grace),
         check("the termination grace period is long enough for a leader to exit")
         .needs(&[Voters]);

@@ -92,6 +92,19 @@ impl OperatorProfile {
         }
     }
 
+    /// Whether baoctl has the rules to upgrade and repair a cluster beside this operator.
+    pub(crate) const fn is_supported(self) -> bool {
+        match self.protocol {
+            Protocol::Partition(_) => true,
+            Protocol::Unknown => false,
+        }
+    }
+
+    /// Returns true if the operator creates a ServiceAccount and an OpenBao role for upgrades (P8).
+    pub(crate) fn creates_upgrade_login(self) -> bool {
+        self.is_partition_since(OperatorGeneration::Initial)
+    }
+
     /// Returns true if the operator writes the operation lock with a separate field manager (P16).
     pub(crate) fn has_lock_manager(self) -> bool {
         self.is_since(OperatorGeneration::ObservesGeneration)

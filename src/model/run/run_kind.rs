@@ -108,6 +108,14 @@ impl RunKind {
         }
     }
 
+    /// Whether a deleted pod gets the target without a write to the update strategy, as far as the platform decides that.
+    pub(crate) const fn recreates_on_target(self) -> bool {
+        match self {
+            Self::Chart(_) => true,
+            Self::Partition(_) => false,
+        }
+    }
+
     /// Returns true if the run restarts each voter on its existing volume.
     pub(crate) const fn replaces_pods(self) -> bool {
         !self.changes_membership()

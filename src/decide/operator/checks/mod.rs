@@ -5,5 +5,4 @@ pub(crate) mod ownership_marks;
 pub(crate) mod pending_spec;
 pub(crate) mod release;
 pub(crate) mod resource;
-pub(crate) mod rollout;
 pub(crate) mod target;

@@ -12,7 +12,6 @@ use crate::{
         names,
         names::{MAINTENANCE, MAINTENANCE_OURS, OWNER_UID, core_path},
     },
-    model::operator::profile::Protocol,
     ports::{Clock, PortError, WriteMode},
 };
 
@@ -22,7 +21,7 @@ impl<C: Clock + 'static> Kube<C> {
         let what = format!("serviceaccount {name}");
         let path = core_path(&self.reference.namespace, "serviceaccounts", &name);
         let may_create =
-            self.may_create_account.get() && self.operator_profile().protocol != Protocol::Unknown;
+            self.may_create_account.get() && self.operator_profile().creates_upgrade_login();
         match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
             Ok(None) if !may_create => return Err(PortError::NotFound(what)),
             Ok(None) => {}
