@@ -136,6 +136,14 @@ pub(super) fn shape(preflight: &Preflight<'_>, workload: &Workload) -> Finding {
                 ),
             )
         }
+        // The operator also raises the partition for a template that changes no pod, such as soon
+        // after it has created a cluster. It then lowers the partition itself.
+        UpdateStrategy::RollingUpdate { .. }
+            if cluster.is_some_and(|it| !it.is_paused())
+                && workload.outdated().next().is_none() =>
+        {
+            Finding::pass(ID, format!("{}, {}", workload.name, workload.strategy))
+        }
         UpdateStrategy::RollingUpdate { .. } | UpdateStrategy::OnDelete => Finding::warn(
             ID,
             format!(

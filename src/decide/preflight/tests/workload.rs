@@ -31,6 +31,29 @@ fn with_replica(f: &mut Healthy) -> &mut Workload {
 }
 
 #[test]
+fn a_partition_warns_only_if_it_holds_back_a_pod() {
+    fn raise_partition(f: &mut Healthy) {
+        f.world.voters_mut().strategy = UpdateStrategy::RollingUpdate {
+            partition: 3,
+            max_unavailable_above_one: false,
+        };
+    }
+    each_is(
+        "workload.statefulset",
+        &[
+            (raise_partition, Verdict::Pass),
+            (
+                |f| {
+                    raise_partition(f);
+                    f.world.voters_mut().pods[0].revision = "older".to_owned();
+                },
+                Verdict::Warn,
+            ),
+        ],
+    );
+}
+
+#[test]
 fn an_unexpected_statefulset_spec_or_generation_fails_or_warns() {
     each_is(
         "workload.statefulset",
