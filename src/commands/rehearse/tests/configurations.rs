@@ -342,3 +342,21 @@ fn ignoring_a_change_of_the_seal_still_needs_consent_and_a_snapshot() {
         [""; 0]
     );
 }
+
+#[test]
+fn a_waiver_of_the_storage_check_does_not_accept_a_syntax_error() {
+    let mut cluster = chart("2.6.3");
+    cluster.configure(&format!("{RAFT}listener \"tcp\" {{\n"));
+    let waiver = "--ignore-check workload.storage";
+    assert!(
+        cluster
+            .preflight(waiver, None)
+            .contains(&"config.changes".to_owned())
+    );
+    let both = format!("{waiver} --ignore-check config.changes");
+    assert!(
+        !cluster
+            .preflight(&both, None)
+            .contains(&"config.changes".to_owned())
+    );
+}

@@ -1,6 +1,6 @@
 //! Upgrades whose target is in the spec before baoctl runs.
 
-use std::time::Duration;
+use std::{env, fs, process, time::Duration};
 
 use serde_json::{Value, json};
 
@@ -59,6 +59,28 @@ fn the_spec_version_is_the_target_with_or_without_the_to_flag() {
                 cluster.assert_finishes(&format!("{command} {flags}"), NEW);
             }
         }
+    });
+}
+
+#[test]
+fn status_prints_the_snapshot_that_the_blue_green_spec_requires() {
+    on_a_thread(|| {
+        let mut cluster = cluster(BLUE_GREEN, None);
+        pause(&cluster, USER);
+        let upgrade = json!({ "blueGreen": { "preUpgradeSnapshot": true } });
+        cluster.patch(
+            RESOURCE,
+            json!({ "spec": { "upgrade": upgrade } }),
+            "kubectl",
+        );
+        cluster.declare(NEW);
+        cluster.world.lock().oracle.declared_by_others();
+        let command = cluster.status().next.remove(0);
+        assert_eq!(command, format!("{} --snapshot prod.snap", STRATEGIES[1].1));
+
+        let file = env::temp_dir().join(format!("baoctl-required-{}.snap", process::id()));
+        cluster.assert_finishes(&command.replace("prod.snap", &file.to_string_lossy()), NEW);
+        fs::remove_file(file).expect("a snapshot");
     });
 }
 
