@@ -13,6 +13,7 @@ use crate::{
     model::{
         advice::next_step::NextStep,
         assessment::NewerLeader,
+        check::{CheckId, waiver::Waiver},
         cluster::Cluster,
         run::{intent::DriverChange, record::RunRecord},
         version::Version,
@@ -78,7 +79,7 @@ pub(crate) fn obstacle(
     }
 }
 
-/// Returns `Some` if the run would downgrade the cluster. It has the version to keep, if that is known.
+/// Returns `Some` if the run would downgrade the cluster without consent. It has the version to keep, if that is known.
 #[expect(clippy::option_option, reason = "the version can be unknown")]
 fn must_stay_on<'a>(
     run: &'a RunRecord,
@@ -86,10 +87,14 @@ fn must_stay_on<'a>(
     newer_leader: Option<&'a NewerLeader>,
 ) -> Option<Option<&'a Version>> {
     let to = &run.target.version;
+    let recorded = beginning.cluster.run.known().and_then(Option::as_ref);
+    let is_accepted = recorded.is_some_and(|it| {
+        it.target.version == *to && it.waives(&Waiver::IgnoreCheck(CheckId::VersionNoDowngrade))
+    });
     match newer_leader {
         Some(led) if !is_one_way(&led.locks_out, to) => Some(led.version.as_ref()),
         _ => irreversible::find_lockout(to, run, beginning.observed)
-            .or(Some(&run.from).filter(|from| to < from))
+            .or(Some(&run.from).filter(|from| to < from && !is_accepted))
             .map(Some),
     }
 }

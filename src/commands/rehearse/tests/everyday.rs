@@ -4,7 +4,10 @@ use std::{env, fs, time::Duration};
 
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, DONE, KILLED, REFUSED};
+use super::{
+    cluster::{Cluster, DONE, KILLED, REFUSED},
+    cure::set_tag,
+};
 use crate::{
     cli::trial::TrialArgs,
     commands::{
@@ -397,6 +400,19 @@ fn a_pending_downgrade_is_a_problem_and_its_printed_waiver_works() {
             .contains(waiver)
     );
     assert_eq!(restarts(&mut cluster, &format!("{UPGRADE} {waiver}")), 3);
+}
+
+#[test]
+fn status_prints_the_command_that_finishes_a_waived_downgrade() {
+    let crash = "faults: [{ when: { event: podReady }, what: { crash: {} } }]";
+    let mut cluster = pipeline(3, crash);
+    set_tag(&cluster, "2.6.1");
+    let line = format!("{UPGRADE} --ignore-check version.no-downgrade");
+    assert_eq!(cluster.paste(&line), KILLED, "{}", cluster.report());
+    cluster.wait(Duration::from_secs(60));
+    let resume = "baoctl resume prod -n vault";
+    assert_eq!(cluster.status().next, [resume]);
+    assert_eq!(restarts(&mut cluster, resume), 2);
 }
 
 #[test]
