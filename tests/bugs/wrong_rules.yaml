@@ -604,7 +604,7 @@
   rule: |
     if expected == now || is_mirror(expected, now) {
   wrong: |
-    if expected == now || bugs::has(Bug::IgnoresNewImage) {
+    if expected == now || is_mirror(expected, now) || bugs::has(Bug::IgnoresNewImage) {
 
 - file: src/decide/repair/next/bootstrap.rs
   rule: |
