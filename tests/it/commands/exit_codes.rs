@@ -35,7 +35,7 @@ fn undecided() -> Option<i32> {
     let refused = server.run(&format!(
         "{line} --dry-run -o jsonpath={{.findings[?(@.verdict==\"unknown\")].id}}"
     ));
-    assert_eq!(refused.status.code(), Some(3), "{refused:?}");
+    assert_eq!(refused.status.code(), Some(10), "{refused:?}");
     let unknown = String::from_utf8(refused.stdout).expect("UTF-8");
     let waivers: Vec<String> = unknown
         .split_whitespace()
@@ -91,7 +91,7 @@ fn the_binary_can_exit_with_every_documented_code() {
         (ExitCode::Usage, Box::new(|| alone("upgrade sideways"))),
         (
             ExitCode::PreflightFailed,
-            Box::new(|| asked("preflight prod -n vault --to 2.6.2")),
+            Box::new(|| asked("preflight prod -n vault --to 2.6.0")),
         ),
         (ExitCode::PreflightWarned, Box::new(|| asked(warned))),
         (ExitCode::Halted, Box::new(|| alone(halted))),

@@ -7,7 +7,10 @@ use serde_json::{Value, json};
 use super::cluster::{Cluster, DONE, REFUSED};
 use crate::{
     commands::rehearse::command_line::Purpose,
-    model::{check::finding::Verdict, exit_code::ExitCode, run::halt::HaltReason},
+    model::{
+        blue_green::revision::Revision, check::finding::Verdict, exit_code::ExitCode,
+        run::halt::HaltReason,
+    },
     sim::{
         executor::Ended,
         kubernetes::{Key, Kind},
@@ -180,26 +183,27 @@ fn a_new_pod_that_no_longer_matches_a_service_selector_halts_the_run() {
 #[ignore = "long"]
 fn blue_is_kept_while_a_service_does_not_reach_green() {
     let mut cluster = Cluster::new("name: x\nto: 2.6.3\ncluster: { strategy: blueGreen }");
+    let mut world = cluster.world.lock();
     let public = Key::new(Kind::Service, "vault", "prod-public");
-    let spec = cluster
-        .world
-        .lock()
-        .kubernetes
-        .object(&public)
-        .expect("a Service")["spec"]
-        .clone();
-    let metadata = json!({ "name": "pinned", "namespace": "vault" });
-    let now = cluster.world.lock().now();
-    let pinned = json!({ "kind": "Service", "metadata": metadata, "spec": spec });
-    cluster
-        .world
-        .lock()
-        .kubernetes
-        .insert(pinned, "kubectl", now);
-    cluster
-        .world
-        .lock()
-        .go_on_alone(now + Duration::from_secs(2));
+    let pinned = world.kubernetes.object(&public).expect("a Service")["spec"].clone();
+    let mut spec = pinned.clone();
+    let selector = spec["selector"].as_object_mut().expect("a selector");
+    selector.retain(|label, _| ![Revision::LABEL, Revision::CONTROLLER_LABEL].contains(&&**label));
+    let metadata = json!({ "name": "clients", "namespace": "vault" });
+    let service = json!({ "kind": "Service", "metadata": metadata, "spec": spec });
+    let now = world.now();
+    world.kubernetes.insert(service, "kubectl", now);
+    world.go_on_alone(now + Duration::from_secs(2));
+    drop(world);
+    // Preflight refuses a Service that selects blue, so the selector changes during the run.
+    cluster.meanwhile = Some(Box::new(move |world| {
+        let (key, now) = (Key::new(Kind::Service, "vault", "clients"), world.now());
+        let has_green = world.kubernetes.pods().len() > 3;
+        has_green
+            && world
+                .kubernetes
+                .edit(&key, json!({ "spec": pinned }), "kubectl", now)
+    }));
     let blue = cluster.uids();
     assert_eq!(cluster.start(Purpose::Upgrade), HALTED);
     let halt = cluster.result().halt.expect("a halt");

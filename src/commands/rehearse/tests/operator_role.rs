@@ -65,9 +65,9 @@ fn an_upgrade_logs_in_once_even_if_the_cluster_is_idle() {
                 }
                 cluster.exits(&upgrade(strategy), DONE);
                 assert_eq!(cluster.logins(), 1, "{strategy}");
-                let finding = cluster.finding("auth.capabilities");
-                assert_eq!(finding.verdict, Verdict::Warn);
-                assert!(finding.message.contains("sys/step-down"), "{finding:?}");
+                let findings = cluster.result().findings;
+                let is_reported = findings.iter().any(|it| it.id == "auth.capabilities");
+                assert!(!is_reported, "the user cannot act on it: {findings:?}");
                 assert_eq!(cluster.violations(), []);
             }
         }
