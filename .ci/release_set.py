@@ -14,6 +14,7 @@ REQUIRED = {
         drill-locked-member drill-locked-quorum drill-locked-too-old
         operator-rollback operator-bluegreen-claims operator-way-back
     """,
+    "operator 0.8": "main-upgrades main-break-glass main-one-server main-migrated-*",
     "earlier operators": "previous-job-rolling-operator legacy-job-rolling-operator",
     "the stand-in for the operator": "killed-partition point-of-no-return bluegreen/bg-killed bg-rollback",
     "the chart with one server and three, with Shamir and auto-unseal": """

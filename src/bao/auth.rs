@@ -13,12 +13,15 @@ use secrecy::{ExposeSecret, SecretString};
 use crate::{
     bao::{
         call::{Call, Caller, MOUNTS, data, refusal, whole},
-        login::{NoToken, log_in},
+        login::{NoToken, log_in_or_fall_back},
         transport::Transport,
         wire::{LoginBody, LookupBody, clean},
     },
     input,
-    model::{kubernetes::workload::Pod, server::login_failure::LoginFailure},
+    model::{
+        kubernetes::workload::Pod, rights::login::OPERATORS_ROLE,
+        server::login_failure::LoginFailure,
+    },
     ports::{Clock, PortError},
 };
 
@@ -177,6 +180,8 @@ pub(super) struct Tokens<J, C> {
     choice: Cell<Choice>,
     /// Whether the user has been told that the spare token is being tried.
     is_spare_reported: Cell<bool>,
+    /// Whether the last login fell back to the role of an earlier operator.
+    uses_operators_role: Cell<bool>,
     /// Whether the last token that was tried is a root token.
     pub(super) is_root: Cell<bool>,
     /// Whether the user has allowed a root token.
@@ -209,6 +214,7 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             choice: Cell::new(Choice::Open),
             is_spare_reported: Cell::new(false),
             is_root: Cell::new(false),
+            uses_operators_role: Cell::new(false),
             allows_root: Cell::new(false),
             failure: RefCell::default(),
             clock,
@@ -239,6 +245,11 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             TokenSource::File { .. } => Some("--token-file".to_owned()),
             TokenSource::Withheld(_) | TokenSource::None => None,
             TokenSource::Jwt { jwt, mount, role } => {
+                let role = if self.uses_operators_role.get() {
+                    OPERATORS_ROLE
+                } else {
+                    role
+                };
                 Some(format!("{}, login at auth/{mount} as {role}", jwt.source()))
             }
         }
@@ -432,7 +443,9 @@ impl<J: Jwt, C: Clock> Tokens<J, C> {
             TokenSource::None => return refuse("no token is used (--no-token)"),
             TokenSource::Jwt { jwt, mount, role } => {
                 let asked_at = self.clock.monotonic();
-                let auth = Box::pin(log_in(caller, pod, jwt, mount, role)).await?;
+                let (auth, is_former) =
+                    Box::pin(log_in_or_fall_back(caller, pod, jwt, mount, role)).await?;
+                self.uses_operators_role.set(is_former);
                 let ttl = Duration::from_secs(auth.lease_duration);
                 let token = SecretString::from(auth.client_token);
                 Session {

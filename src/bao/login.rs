@@ -14,6 +14,7 @@ use crate::{
     },
     model::{
         kubernetes::workload::Pod,
+        rights::login::{OPERATORS_ROLE, OWN_ROLE},
         server::login_failure::{LoginAttempt, LoginFailure, NoJwt, Refusal},
     },
     ports::PortError,
@@ -72,7 +73,37 @@ struct LoginRequest<'a> {
     jwt: &'a str,
 }
 
-pub(super) async fn log_in<T: Transport>(
+/// A cluster that an operator up to 0.7 has created needs no role of baoctl's. Also returns whether the login used
+/// that operator's role.
+pub(super) async fn log_in_or_fall_back<T: Transport>(
+    caller: &Caller<T>,
+    pod: &Pod,
+    jwt: &impl Jwt,
+    mount: &str,
+    role: &str,
+) -> Result<(AuthBody, bool), NoToken> {
+    let lacks_role = |it: &NoToken| {
+        matches!(
+            it.failure.as_deref(),
+            Some(LoginFailure::Refused {
+                cause: Refusal::NoRole,
+                ..
+            })
+        )
+    };
+    match log_in(caller, pod, jwt, mount, role).await {
+        Err(own) if role == OWN_ROLE && lacks_role(&own) => {
+            match log_in(caller, pod, jwt, mount, OPERATORS_ROLE).await {
+                Ok(auth) => Ok((auth, true)),
+                Err(other) if lacks_role(&other) => Err(own),
+                Err(other) => Err(other),
+            }
+        }
+        result => Ok((result?, false)),
+    }
+}
+
+async fn log_in<T: Transport>(
     caller: &Caller<T>,
     pod: &Pod,
     jwt: &impl Jwt,

@@ -4,10 +4,11 @@ use std::path::PathBuf;
 
 use clap::{ArgMatches, Args, ValueEnum, parser::ValueSource};
 
+use crate::model::rights::login::AUDIENCE;
+
 /// The defaults of `--auth-mount` and `--jwt-audience`: the operator's auth mount, and the audience
 /// that it requires.
 pub(crate) const MOUNT: &str = "jwt-operator";
-pub(crate) const AUDIENCE: &str = "openbao-internal";
 
 /// Flags of the commands that talk to OpenBao.
 #[derive(Debug, Clone, Args)]

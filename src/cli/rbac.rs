@@ -2,9 +2,8 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::model::rights::{Purpose, Subject};
-
 use super::change::{OperatorAccount, StepDownArg};
+use crate::model::rights::{Purpose, Subject};
 
 /// The operator's ServiceAccount in its published manifests.
 const OPERATOR: &str = "openbao-operator-system/openbao-operator-controller";
@@ -16,13 +15,7 @@ pub struct RbacArgs {
     /// Name of the OpenBaoCluster, or of the Helm chart's StatefulSet
     pub cluster: Option<String>,
     /// Command to grant permissions for
-    #[arg(
-        long = "for",
-        value_enum,
-        value_name = "COMMAND",
-        default_value_t,
-        default_value_if("self_init", "true", "repair")
-    )]
+    #[arg(long = "for", value_enum, value_name = "COMMAND", default_value_t)]
     pub purpose: PurposeArg,
     /// Subject to bind the Role to; can be repeated
     ///
@@ -64,10 +57,11 @@ pub struct RbacArgs {
     /// Grant the permissions for upgrading with this --step-down-via
     #[arg(long, value_enum, value_name = "HOW", conflicts_with_all = ["openbao_policy", "self_init", "rolling_update", "set_image"])]
     pub step_down_via: Option<StepDownArg>,
-    /// Print a repair login for the operator's spec.selfInit.requests
+    /// Print baoctl's logins for the operator's spec.selfInit.requests
     ///
-    /// The requests create an OpenBao policy and a JWT role for `baoctl repair` and `baoctl restore`.
-    /// Use --service-account to choose the role's ServiceAccount.
+    /// The requests create an OpenBao policy and a JWT role for repairs, and another pair for upgrades, which
+    /// operator 0.8 needs. Use --service-account to choose the ServiceAccount for repairs, and --for repair to
+    /// print only that login.
     #[arg(long, conflicts_with_all = ["openbao_policy", "subject", "as_operator", "maintenance_override", "set_image"])]
     pub self_init: bool,
     /// Omit the permissions to create a throwaway server, and to exec into and patch the servers.

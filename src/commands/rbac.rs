@@ -27,7 +27,9 @@ use crate::{
         operator::OperatorCluster,
         platform::ApiGroup,
         rights::{
-            ClusterKind, Grants, LockAccess, Purpose, ReferenceKind, ReplaceableStorage, Subject,
+            ClusterKind, Grants, LockAccess, Object, Purpose, ReferenceKind, ReplaceableStorage,
+            Subject,
+            login::{AUDIENCE, JwtRole, OWN_ROLE},
             policy_json,
         },
     },
@@ -160,8 +162,11 @@ pub(super) async fn self_init(
     screen: Screen,
     arguments: &RbacArgs,
 ) -> Result<ExitCode, Error> {
-    if !Purpose::from(arguments.purpose).is_repair() {
-        return Err(usage("--self-init prints only the login for repairs").hint("Omit --for"));
+    let purpose = Purpose::from(arguments.purpose);
+    if purpose != Purpose::Rolling && !purpose.is_repair() {
+        return Err(
+            usage("--self-init prints only the logins for repairs and upgrades").hint("Omit --for"),
+        );
     }
     if target.kind == Some(KindArg::StatefulSet) {
         return Err(usage("--self-init applies only to an OpenBaoCluster")
@@ -170,16 +175,32 @@ pub(super) async fn self_init(
     let cluster = reference(&Destinations::default(), target, arguments).await?;
     let account =
         service_account(arguments)?.unwrap_or_else(|| format!("baoctl-{}-repair", cluster.name));
-    let login = self_init::Login {
+    let upgrade_account = Object::UpgradeAccount
+        .name(&cluster.name, "")
+        .unwrap_or_default();
+    let role = |name, account| JwtRole {
+        name,
         mount: access::MOUNT,
-        audience: access::AUDIENCE,
-        subject: format!("system:serviceaccount:{}:{account}", cluster.namespace),
+        audience: AUDIENCE,
+        namespace: &cluster.namespace,
+        account,
     };
-    let steps = Suggestions::of_target(target).steps(&login_steps(&cluster, &account));
+    let mut logins = vec![(role(self_init::ROLE, &account), Purpose::Repair)];
+    let mut steps = Vec::from(login_steps(&cluster, &account));
+    if !purpose.is_repair() {
+        let upgrades = role(OWN_ROLE, &upgrade_account);
+        steps.push(NextStep::note(
+            "From operator 0.8, upgrades need the last two entries. An existing cluster needs \
+             these commands instead, unless an earlier operator has created it",
+        ));
+        steps.extend(upgrades.steps_to_create());
+        logins.push((upgrades, purpose));
+    }
+    let steps = Suggestions::of_target(target).steps(&steps);
     let mut text = Vec::new();
     match screen.format {
-        Format::Human | Format::Yaml => self_init::yaml(&mut text, &login, &steps)?,
-        Format::Json => self_init::json(&mut text, &login)?,
+        Format::Human | Format::Yaml => self_init::yaml(&mut text, &logins, &steps)?,
+        Format::Json => self_init::json(&mut text, &logins)?,
         _ => {
             return Err(usage("the requests can be printed only as YAML or JSON")
                 .hint("Pass -o yaml or -o json"));

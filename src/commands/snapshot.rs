@@ -32,8 +32,8 @@ use crate::{
         target::TargetArgs,
     },
     decide::{
-        diagnosis::login_advice,
         facts::{cluster_ids, server_log, storage_type},
+        platform::advice::repair_login,
     },
     engine,
     error::Error,
@@ -232,7 +232,10 @@ pub(super) async fn download<T: Transport, C: Clock + Clone + 'static>(
         let login = session.nodes.login_failure();
         let steps = match session.step_to_create_account() {
             Some(step) => vec![step],
-            None => login.iter().flat_map(login_advice::steps).collect(),
+            None => login
+                .iter()
+                .flat_map(|it| repair_login(it, Some(&session.cluster)))
+                .collect(),
         };
         failed(Error::from(error).exit_code(), why).steps(steps)
     })?;

@@ -2,6 +2,7 @@
 
 use std::env::consts::{ARCH, OS};
 
+use super::shown;
 use crate::{
     error::Error,
     model::{exit_code::ExitCode, version_data::VersionData},
@@ -10,8 +11,6 @@ use crate::{
         document::{Document, Tested, VersionDataUse, VersionInfo},
     },
 };
-
-use super::shown;
 
 /// The OpenBao versions that `tests/real/run` provides, as pinned in
 /// `tests/real/pins/openbao/wheels.txt`.
@@ -22,7 +21,7 @@ pub const OPENBAO: [&str; 5] = ["2.6.1", "2.6.2", "2.7.0", "2.7.1", "2.7.2"];
 pub const KUBERNETES: [&str; 1] = ["1.34.3"];
 
 /// The operator releases beside which the real scenarios have passed.
-const OPERATOR: [&str; 2] = ["0.6.3", "0.7.1"];
+const OPERATOR: [&str; 3] = ["0.6.3", "0.7.1", "0.8 (commit 15427c194)"];
 
 pub(super) fn run(screen: Screen) -> Result<ExitCode, Error> {
     let mut info = this();

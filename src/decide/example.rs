@@ -182,6 +182,7 @@ impl Example {
                 completed_pods: Vec::new(),
                 failure_reason: None,
                 failure_message: None,
+                inputs: None,
             });
             let workload = example.voters_mut();
             workload.image = Some(image("2.7.2"));

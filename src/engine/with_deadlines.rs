@@ -50,8 +50,8 @@ use crate::{
     },
     ports::{
         BaoNodes, Checkpoints, Clock, Colours, Freshness, Inspection, Lease, Leases, PodEvidence,
-        PortError, Progress, Workloads, WriteMode, of_requests, within, within_each_answer,
-        within_or,
+        PortError, Progress, TemplateWrite, Workloads, WriteMode, of_requests, within,
+        within_each_answer, within_or,
     },
 };
 
@@ -130,6 +130,10 @@ impl<P: Checkpoints, C: Clock> Checkpoints for WithDeadlines<'_, P, C> {
         fn publish_halt(cluster: &Cluster, halt: &Halt, at: Timestamp) -> ();
         fn complete(cluster: &Cluster, version: &str, mode: WriteMode) -> ();
         fn clear_failure(cluster: &Cluster, mode: WriteMode) -> ();
+        fn request_retry(cluster: &Cluster, request: &str) -> ();
+        fn reset_upgrade(cluster: &Cluster, version: &str, mode: WriteMode) -> ();
+        fn publish_template(set: &Workload, template: &TemplateWrite<'_>, mode: WriteMode) -> Option<String>;
+        fn complete_upgrade(cluster: &Cluster, voters: &Workload, version: &str, mode: WriteMode) -> ();
         fn hand_over(cluster: &Cluster, progress: &Progress, mode: WriteMode) -> ();
         fn relinquish(cluster: &Cluster, paused_before: Option<bool>, mode: WriteMode) -> ();
         fn request_pause(cluster: &Cluster, request: &PauseRequest) -> ();

@@ -305,7 +305,12 @@ impl<C: Clock + 'static> Kube<C> {
             .await?
             .ok_or_else(|| PortError::NotFound(what.clone()))?
             .data
-            .and_then(|mut data| data.remove(key))
+            .and_then(|mut data| {
+                // From 0.8, the operator's key has a digest. `Launch` follows each pod's volume.
+                let has_digest = |it: &String| it.starts_with("config-");
+                data.remove(key)
+                    .or_else(|| data.into_iter().find(|it| has_digest(&it.0)).map(|it| it.1))
+            })
             .ok_or_else(|| PortError::NotFound(format!("key {key} of {what}")))
     }
 }

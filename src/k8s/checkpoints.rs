@@ -7,18 +7,19 @@ use super::{
     access,
     adapter::Kube,
     layout::RunStore,
-    operator::partition::{status, status_field_owners::Plane, status_writes::PhaseWrite},
+    operator::{status, status_field_owners::Plane, status_writes::PhaseWrite},
     run_record::RunWrite,
 };
 use crate::{
     model::{
         cluster::Cluster,
         fact::Fact,
+        kubernetes::workload::Workload,
         operator::status::UpgradingReason,
         run::{halt::Halt, pause::PauseRequest, record::RunRecord},
         survey::Permission,
     },
-    ports::{Checkpoints, Clock, Freshness, PortError, Progress, WriteMode},
+    ports::{Checkpoints, Clock, Freshness, PortError, Progress, TemplateWrite, WriteMode},
 };
 
 impl<C: Clock + 'static> Checkpoints for Kube<C> {
@@ -132,8 +133,11 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
     ) -> Result<(), PortError> {
         let mut object = self.object_of(cluster).await?;
         let mut plane = Plane::AdminOps.read(&object);
-        let schema = self.schema().await?;
-        if status::failure(&mut plane, halt, schema, at) {
+        // An operator that keeps its own record would continue after a failure only on request.
+        let stored = cluster.run.known().and_then(Option::as_ref);
+        if stored.is_none_or(|it| it.kind().holds_lock())
+            && status::failure(&mut plane, halt, self.schema().await?, at)
+        {
             object = self
                 .apply(&object, Plane::AdminOps, plane, WriteMode::Real)
                 .await?;
@@ -168,7 +172,48 @@ impl<C: Clock + 'static> Checkpoints for Kube<C> {
     async fn clear_failure(&self, cluster: &Cluster, mode: WriteMode) -> Result<(), PortError> {
         let object = self.object_of(cluster).await?;
         let nulls = status::failure_and_beginning();
-        self.remove(&object, &nulls, mode).await.map(drop)
+        self.patch_status(&object, &nulls, mode).await.map(drop)
+    }
+
+    async fn request_retry(&self, cluster: &Cluster, request: &str) -> Result<(), PortError> {
+        let spec = json!({ "upgrade": { "requests": { "retry": request } } });
+        self.patch_main(cluster, None, Some(spec), WriteMode::Real)
+            .await
+    }
+
+    async fn reset_upgrade(
+        &self,
+        cluster: &Cluster,
+        version: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        Box::pin(self.reset_operators_record(cluster, version, mode)).await
+    }
+
+    async fn publish_template(
+        &self,
+        set: &Workload,
+        template: &TemplateWrite<'_>,
+        mode: WriteMode,
+    ) -> Result<Option<String>, PortError> {
+        Box::pin(self.write_operators_template(set, template, mode)).await
+    }
+
+    async fn complete_upgrade(
+        &self,
+        cluster: &Cluster,
+        voters: &Workload,
+        version: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError> {
+        let object =
+            Box::pin(self.complete_operators_record(cluster, voters, version, mode)).await?;
+        let now = self.clock.wall();
+        self.add(object, mode, |object, plane| {
+            status::show_idle(object, plane, now);
+        })
+        .await
+        .map(drop)
     }
 
     async fn hand_over(

@@ -24,6 +24,12 @@ pub(super) const RENDERED_GENERATION: &str = "openbao.org/cluster-generation";
 pub(super) const RENDERED_IMAGE: &str = "openbao.org/resolved-main-image";
 /// On the voters' StatefulSet: a hash of the pod template that the operator last built.
 pub(super) const TEMPLATE_HASH: &str = "openbao.org/voter-rollout-template";
+/// On the voters' StatefulSet: the `spec.version` from which the operator last built it.
+pub(super) const RENDERED_VERSION: &str = "openbao.org/voter-template-version";
+/// On the voters' StatefulSet: the image that the spec asked for at that time.
+pub(super) const REQUESTED_IMAGE: &str = "openbao.org/voter-template-source";
+/// On a StatefulSet: the upgrade for which the operator has published the template.
+pub(super) const UPGRADE_ATTEMPT: &str = "openbao.org/pool-attempt";
 /// On the voters' StatefulSet: the annotations that the operator sets while it retries an upgrade
 /// or repairs the pod template.
 pub(super) const OPERATOR_HOLDS: [&str; 3] = [

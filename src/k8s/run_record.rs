@@ -59,10 +59,14 @@ pub(super) fn parse(text: &str) -> Fact<Option<RunRecord>> {
     // The version is read first, because the fields of a newer format may not parse.
     let cause = match serde_json::from_str(text) {
         Ok(Format { v: 0 }) => "has the invalid format 0".to_owned(),
-        Ok(Format { v }) if v > RunRecord::FORMAT_UNREVISIONED => format!(
-            "was written by a newer baoctl (format {v}; this version reads format {})",
-            RunRecord::FORMAT_UNREVISIONED
-        ),
+        Ok(Format { v })
+            if v > RunRecord::FORMAT_UNREVISIONED && v != RunRecord::FORMAT_ON_DELETE =>
+        {
+            format!(
+                "was written by a newer baoctl (format {v}; this version reads format {})",
+                RunRecord::FORMAT_ON_DELETE
+            )
+        }
         _ => match serde_json::from_str(text) {
             Ok(record) => return Fact::Known(Some(sanitized_record(record))),
             Err(error) => format!("cannot be read: {}", clean(&error.to_string())),

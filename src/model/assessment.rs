@@ -405,6 +405,9 @@ problems! {
     OperatorFailing "operator-failing" Error true,
         "The operator reports an error that keeps it from applying the OpenBaoCluster's spec.",
         "Correct the cause that the operator's error names, usually in the spec.";
+    OperatorIgnoring "operator-ignoring" Error true,
+        "The voters' StatefulSet names another version than the OpenBaoCluster's status, as after an upgrade by baoctl 0.9.0 beside operator 0.8. The operator then applies no change, and reports no error.",
+        "Correct the StatefulSet's annotation with the command that `status` prints.";
     VersionDiffers "version-differs" Error true,
         "No upgrade is unfinished, and every voter runs another version than the OpenBaoCluster's status has. The operator could replace them with an older one.",
         "Declare the running version or a later one in the spec. Then run the command that \

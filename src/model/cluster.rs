@@ -13,7 +13,7 @@ use crate::model::{
     fact::Fact,
     names::{ClusterRef, ResourceVersion},
     operation_lock::OperationLock,
-    operator::OperatorCluster,
+    operator::{OperatorCluster, profile::Protocol},
     platform::{ApiGroup, Platform},
     run::{pause::PauseRequest, record::RunRecord},
     version::Version,
@@ -194,6 +194,14 @@ impl Cluster {
         match self.manager {
             Manager::Chart(_) => false,
             Manager::Operator(_) => true,
+        }
+    }
+
+    /// The format of a new run's record, which names the protocol.
+    pub(crate) fn record_format(&self) -> u32 {
+        match self.operator().map(|it| it.profile.protocol) {
+            None | Some(Protocol::Partition(_)) => RunRecord::FORMAT,
+            Some(Protocol::OnDelete) => RunRecord::FORMAT_ON_DELETE,
         }
     }
 

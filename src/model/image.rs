@@ -86,6 +86,15 @@ fn is_word(text: &str, more: &str) -> bool {
             .all(|c| c.is_ascii_alphanumeric() || more.contains(c))
 }
 
+/// Whether `running` is `declared`, possibly pinned to a digest by the operator or by admission.
+pub(crate) fn is_same_image(running: &str, declared: &str) -> bool {
+    let is_pinned = running.contains('@') && !declared.contains('@');
+    running == declared
+        || is_pinned
+            && repository(running) == repository(declared)
+            && tag(running).is_none_or(|running| Some(running) == tag(declared))
+}
+
 #[cfg(test)]
 mod tests {
     use super::{is_reference, repository, tag};

@@ -190,6 +190,19 @@ pub trait Workloads {
     async fn warnings(&self, uid: &str) -> Vec<Warning>;
 }
 
+/// The pod template that a run publishes in the operator's place.
+#[derive(Debug, Clone, Copy)]
+pub struct TemplateWrite<'a> {
+    /// The StatefulSet to change.
+    pub pool: Pool,
+    /// The target, as the spec spells it.
+    pub version: &'a str,
+    /// The server image.
+    pub image: &'a str,
+    /// Whether the whole template returns to the one that last had this image.
+    pub is_rollback: bool,
+}
+
 /// Reads the cluster, and stores the state of a run: on the OpenBaoCluster or, for a Helm chart
 /// cluster, on the Lease. The writes to `spec` and `status` apply only to an OpenBaoCluster.
 #[expect(
@@ -276,6 +289,34 @@ pub trait Checkpoints {
 
     /// Removes the failure and the start time from the operator's own `status.upgrade`.
     async fn clear_failure(&self, cluster: &Cluster, mode: WriteMode) -> Result<(), PortError>;
+
+    /// Sets `spec.upgrade.requests.retry`.
+    async fn request_retry(&self, cluster: &Cluster, request: &str) -> Result<(), PortError>;
+
+    /// Changes the record of an operator with `Protocol::OnDelete`, so that admission accepts this earlier version.
+    async fn reset_upgrade(
+        &self,
+        cluster: &Cluster,
+        version: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
+
+    /// Publishes a pod template in the place of such an operator. Returns the image that was stored.
+    async fn publish_template(
+        &self,
+        set: &Workload,
+        template: &TemplateWrite<'_>,
+        mode: WriteMode,
+    ) -> Result<Option<String>, PortError>;
+
+    /// Completes the record of such an operator unless it has done so, and shows the cluster as idle.
+    async fn complete_upgrade(
+        &self,
+        cluster: &Cluster,
+        voters: &Workload,
+        version: &str,
+        mode: WriteMode,
+    ) -> Result<(), PortError>;
 
     /// Writes a `status.upgrade` that the operator can continue from, and clears the failure, the
     /// lock and `adminOps.lastError`.

@@ -1,7 +1,7 @@
 //! Progress messages for the actions of a run.
 
 use super::run_text::RunText;
-use crate::model::run::action::{Action, Hold, MemberChange, ReleaseBy};
+use crate::model::run::action::{Action, Hold, MemberChange, OperatorTask, ReleaseBy};
 
 /// Returns true if the action is reported when it starts rather than when it completes. This
 /// applies to disruptive actions and to snapshots, which can be slow.
@@ -30,6 +30,12 @@ pub(super) fn begun(action: &Action, verbose: bool) -> String {
         Action::Unpause => {
             "unpausing the operator to render the pod template; every pod is held".to_owned()
         }
+        Action::Delegate {
+            task: OperatorTask::PublishTemplate,
+        } => "unpausing the operator until it has published the pod template".to_owned(),
+        Action::Delegate {
+            task: OperatorTask::CompleteUpgrade,
+        } => "unpausing the operator until it has completed its record of the upgrade".to_owned(),
         Action::ScaleUp { revision, replicas } => format!(
             "green ({revision}) was scaled down outside this run; scaling it back to {replicas} \
              replicas"
@@ -131,7 +137,11 @@ pub(super) fn done(action: &Action, verbose: bool) -> Option<String> {
         }
         Action::Complete => "final status written to the OpenBaoCluster".to_owned(),
         Action::HandOver { .. } => "upgrade handed over to the operator".to_owned(),
-        Action::Unpause
+        Action::RequestRetry { .. } => "spec.upgrade.requests.retry set, because the operator has \
+                                        marked its upgrade as failed"
+            .to_owned(),
+        Action::Delegate { .. }
+        | Action::Unpause
         | Action::ScaleUp { .. }
         | Action::ScaleToNone { .. }
         | Action::DeletePart { .. }

@@ -31,7 +31,7 @@ impl RunText {
     pub(crate) const fn of(run: &RunRecord) -> Self {
         match run.kind() {
             RunKind::Chart(_) => CHART,
-            RunKind::Partition(_) => OPERATOR,
+            RunKind::Partition(_) | RunKind::OnDelete(_) => OPERATOR,
         }
     }
 }

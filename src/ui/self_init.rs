@@ -1,51 +1,49 @@
-//! Prints a login for repairs as entries of an OpenBaoCluster's `spec.selfInit.requests`.
+//! Prints the logins for repairs and upgrades as entries of an OpenBaoCluster's `spec.selfInit.requests`.
 
 use std::io::{self, Write};
 
 use serde_json::{Value, json};
 
 use super::policy;
-use crate::model::{advice::next_step::NextStep, rights::Purpose};
+use crate::model::{
+    advice::next_step::NextStep,
+    rights::{Purpose, login::JwtRole},
+};
 
-/// The name of the policy and of the role.
+/// The name of the policy and of the role for repairs.
 pub(crate) const ROLE: &str = "baoctl-repair";
 
-/// The JWT that the role accepts.
-pub(crate) struct Login<'a> {
-    pub(crate) mount: &'a str,
-    pub(crate) audience: &'a str,
-    pub(crate) subject: String,
-}
+/// A role, and the commands that its policy allows.
+pub(crate) type Login<'a> = (JwtRole<'a>, Purpose);
 
-fn requests(login: &Login<'_>) -> io::Result<Value> {
-    let mut rules = Vec::new();
-    policy::hcl(&mut rules, Purpose::Repair.policy_needs())?;
-    Ok(json!([
-        {
-            "name": format!("{ROLE}-policy"),
+fn requests(logins: &[Login<'_>]) -> io::Result<Value> {
+    let mut all = Vec::new();
+    for (role, purpose) in logins {
+        let name = role.name;
+        let mut rules = Vec::new();
+        policy::hcl(&mut rules, purpose.policy_needs())?;
+        all.push(json!({
+            "name": format!("{name}-policy"),
             "operation": "update",
-            "path": format!("sys/policies/acl/{ROLE}"),
+            "path": format!("sys/policies/acl/{name}"),
             "policy": { "policy": String::from_utf8_lossy(&rules) },
-        },
-        {
-            "name": format!("{ROLE}-role"),
+        }));
+        all.push(json!({
+            "name": format!("{name}-role"),
             "operation": "update",
-            "path": format!("auth/{}/role/{ROLE}", login.mount),
-            "data": {
-                "role_type": "jwt",
-                "user_claim": "sub",
-                "bound_audiences": [login.audience],
-                "bound_subject": login.subject,
-                "token_policies": [ROLE],
-                "token_no_default_policy": true,
-                "token_ttl": "1h",
-            },
-        },
-    ]))
+            "path": role.path(),
+            "data": role.settings(),
+        }));
+    }
+    Ok(Value::Array(all))
 }
 
 /// Writes the requests as a YAML list, after a comment with the steps for using them.
-pub(crate) fn yaml(out: &mut dyn Write, login: &Login<'_>, steps: &[NextStep]) -> io::Result<()> {
+pub(crate) fn yaml(
+    out: &mut dyn Write,
+    logins: &[Login<'_>],
+    steps: &[NextStep],
+) -> io::Result<()> {
     for step in steps {
         let text = match &step.command {
             Some(command) => format!("{}:\n  {command}", step.description),
@@ -54,10 +52,10 @@ pub(crate) fn yaml(out: &mut dyn Write, login: &Login<'_>, steps: &[NextStep]) -
         text.lines()
             .try_for_each(|line| writeln!(out, "# {line}"))?;
     }
-    let text = serde_yaml::to_string(&requests(login)?).map_err(io::Error::other)?;
+    let text = serde_yaml::to_string(&requests(logins)?).map_err(io::Error::other)?;
     out.write_all(text.as_bytes())
 }
 
-pub(crate) fn json(out: &mut dyn Write, login: &Login<'_>) -> io::Result<()> {
-    writeln!(out, "{:#}", requests(login)?)
+pub(crate) fn json(out: &mut dyn Write, logins: &[Login<'_>]) -> io::Result<()> {
+    writeln!(out, "{:#}", requests(logins)?)
 }

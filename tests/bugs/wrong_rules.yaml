@@ -1,7 +1,7 @@
 # Source edits that inject bugs into a copy of baoctl. `rule` quotes whole lines of `file`, ignoring
 # indentation, and `wrong` replaces them. added/src/bugs.rs defines `bugs::has` and describes each
 # bug. If you change a quoted line in the sources, update its entry here.
-- file: src/k8s/operator/partition/status_writes.rs
+- file: src/k8s/operator/status_writes.rs
   rule: |
     let kind = Patch::Apply(plane.manager());
   wrong: |
@@ -37,7 +37,7 @@
         metadata = json!({});
     }
 
-- file: src/k8s/operator/partition/status.rs
+- file: src/k8s/operator/status.rs
   rule: |
     if is_there(object, "/operationLock") {
   wrong: |
@@ -293,24 +293,11 @@
 
 - file: src/decide/operator/partition/operation_lock.rs
   rule: |
-    if let Some(hold) = safe_to_unpause::hold_before_leaving(world) {
-        return Some(Decision::Act(hold));
-    }
-    if !paused {
-        return Some(Decision::Act(Action::Begin {
-            record: Box::new(world.run.clone()),
-        }));
-    }
+    let unpaused = world.history.unpaused.as_ref()?;
   wrong: |
-    if !bugs::has(Bug::LeavesUnpaused) {
-        if let Some(hold) = safe_to_unpause::hold_before_leaving(world) {
-            return Some(Decision::Act(hold));
-        }
-        if !paused {
-            return Some(Decision::Act(Action::Begin {
-                record: Box::new(world.run.clone()),
-            }));
-        }
+    let unpaused = world.history.unpaused.as_ref()?;
+    if bugs::has(Bug::LeavesUnpaused) {
+        return Some(control::pause_and_halt(world.run, true, unpaused, ""));
     }
 
 - file: src/decide/operator/pinned_target.rs

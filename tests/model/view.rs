@@ -259,6 +259,7 @@ impl Fixed {
             completed_pods: ordinals(mask),
             failure_reason: None,
             failure_message: None,
+            inputs: None,
         });
         status.operation_lock = match cr.lock {
             Lock::Free => None,

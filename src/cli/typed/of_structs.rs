@@ -8,12 +8,12 @@ use clap::{ValueEnum, builder::PossibleValue};
 use super::Typed;
 use crate::{
     cli::{
-        access::{AUDIENCE, AccessArgs, MOUNT},
+        access::{AccessArgs, MOUNT},
         change::{ChangeArgs, LockArgs, OperatorAccount},
         kind::KindArg,
         target::TargetArgs,
     },
-    model::check::waiver::Waiver,
+    model::{check::waiver::Waiver, rights::login::AUDIENCE},
 };
 
 impl Typed {

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     bao::{BaoClient, Jwt, TokenSource, Transport, UnrevokedToken},
     decide::{
-        operator::{login::create_account, migration, unknown_protocol},
+        operator::{login::create_account, migration},
         planning::permissions::Access,
         preflight::Intent,
     },
@@ -488,15 +488,7 @@ impl<T, C> Session<T, C> {
 }
 
 pub(crate) fn refuse_migration(cluster: &Cluster) -> Result<(), Error> {
-    refuse(migration::obstacle(cluster))
-}
-
-/// Fails if baoctl must not change the objects of the cluster's operator.
-pub(crate) fn refuse_unknown_protocol(cluster: &Cluster) -> Result<(), Error> {
-    refuse(unknown_protocol::obstacle(cluster))
-}
-
-fn refuse(obstacle: Option<(String, Vec<NextStep>)>) -> Result<(), Error> {
+    let obstacle = migration::obstacle(cluster);
     obstacle.map_or(Ok(()), |(message, steps)| {
         let error = Error::new(ExitCode::PreflightFailed, message).steps(steps);
         Err(error.steps([NextStep::unchanged("")]))

@@ -24,10 +24,7 @@ use super::{
 use crate::{
     cli::{PauseArgs, target::TargetArgs},
     decide::{
-        operator::{
-            unknown_protocol,
-            unpause::{refuse_doubtful_spec, refuse_to_unpause},
-        },
+        operator::unpause::{refuse_doubtful_spec, refuse_to_unpause},
         run_choice::{Goal, pause_to_end},
     },
     error::Error,
@@ -241,8 +238,7 @@ pub(super) async fn end_lone_pause(
         return Ok(None);
     };
     let cluster = kubernetes.cluster_to_change().await?;
-    let may_take_over =
-        cluster.rolling_upgrade().is_some() && !unknown_protocol::is_unknown(&cluster);
+    let may_take_over = cluster.rolling_upgrade().is_some();
     if !matches!(cluster.run, Fact::Known(None)) || may_take_over {
         return Ok(None);
     }
@@ -297,7 +293,7 @@ pub(super) async fn end_pause<C: Clock + Clone + 'static>(
         if cluster.is_reconciled() {
             let read = || kubernetes.kube.template_images();
             let templates = Box::pin(kubernetes.first_reads.read(&kubernetes.clock, read)).await?;
-            refuse_to_unpause(&cluster, &templates)?;
+            refuse_to_unpause(&cluster, &templates, kubernetes.clock.wall())?;
             if !accepts_spec {
                 refuse_doubtful_spec(
                     &cluster,

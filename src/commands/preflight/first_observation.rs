@@ -8,7 +8,7 @@ use crate::{
     commands::{
         connect::{
             first_reads::{PATIENCE, PAUSE},
-            session::{Session, refuse_unknown_protocol},
+            session::Session,
         },
         process::run_id::run_id,
     },
@@ -40,7 +40,6 @@ impl FirstObservation {
         session: &Session<T, C>,
         nonce: &str,
     ) -> Result<Self, Error> {
-        refuse_unknown_protocol(&session.cluster)?;
         let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
         // The StatefulSet of a chart cluster declares the target, so no work can be chosen without it.

@@ -22,7 +22,7 @@ use super::{
     connect::{
         Destinations, Tls, Use,
         first_reads::FirstReads,
-        session::{KubeSession, Session, refuse_unknown_protocol},
+        session::{KubeSession, Session},
     },
     dialog::{self, Dialog, Flags, RealSession},
     files,
@@ -119,7 +119,6 @@ pub(super) async fn run(
     let kubernetes =
         KubeSession::open_in(&destinations, target, name, Some(&arguments.lock), reads).await?;
     let cluster = kubernetes.cluster_to_change().await?;
-    refuse_unknown_protocol(&cluster)?;
     if arguments.yes {
         kubernetes.forgo_questions();
     }

@@ -13,14 +13,11 @@ use crate::{
         output::{screen::machine, suggestions::Suggestions},
         request::Request,
     },
-    decide::{
-        operator::unknown_protocol,
-        run_choice::{
-            Beginning,
-            admission::{Obstacle, obstacle, required_flags},
-            declared,
-            work::Facts,
-        },
+    decide::run_choice::{
+        Beginning,
+        admission::{Obstacle, obstacle, required_flags},
+        declared,
+        work::Facts,
     },
     model::{
         advice::{command::Command, next_step::NextStep},
@@ -214,9 +211,6 @@ impl Admission<'_> {
     /// Returns `None` for a repair, whose other rules the assessment has applied, and for a command with
     /// a placeholder in place of its version.
     fn obstacle(&self, command: &Command) -> Option<Obstacle> {
-        if let Some((_, instead)) = unknown_protocol::obstacle(self.facts.beginning.cluster) {
-            return Some(Obstacle::Direction(instead));
-        }
         let words = [&command.program].into_iter().chain(&command.args);
         let words: Vec<OsString> = words.map(Into::into).collect();
         if !typed::accepts(command, "--end-pause") {

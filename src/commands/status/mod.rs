@@ -28,15 +28,15 @@ use crate::{
     commands::connect::lease_holder::since,
     decide::{
         assessment::{assess, withdraw_outage},
-        diagnosis::login_advice,
         facts::{
             absence::nobody_answers,
             absent_servers, data_version, image_version, leadership,
             pending::{changed_key, restart_anyway},
             storage_advice, storage_type, versions,
         },
-        operator::{migration, unknown_protocol},
+        operator::{migration, unpause::unpause_by_hand},
         platform,
+        platform::advice::repair_login,
         repair::to_end,
         run_choice::{admission::required_flags, unattended::current_halt},
         stuck_upgrade,
@@ -201,7 +201,6 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
         } else if status.exit_code == ExitCode::Ok
             && !has_problem
             && assessment.last_result.is_none()
-            && !unknown_protocol::is_unknown(&session.cluster)
         {
             suggest_upgrade(&mut status, &session.cluster, data);
         }
@@ -214,7 +213,7 @@ async fn once<T: Transport, C: Clock + Clone + 'static>(
 async fn end_of_pause<T, C: Clock + Clone + 'static>(session: &Session<T, C>) -> NextStep {
     let cluster = &session.cluster;
     if cluster.pause_requested.is_none() {
-        return unknown_protocol::unpause(cluster);
+        return unpause_by_hand(cluster);
     }
     let user = session.kubernetes.user().await.unwrap_or_default();
     let resume = Command::baoctl("resume", &cluster.reference);
@@ -543,7 +542,7 @@ async fn report_repair<C: Clock + Clone + 'static>(
 /// Reports the halt from the run's record, because a paused operator resets the condition `Degraded`.
 fn report_halt(status: &mut UpgradeStatus, run: &RunRecord, released_at: Option<Timestamp>) {
     let current = released_at.and_then(|it| current_halt(run, it));
-    if current.is_some() || !run.kind().holds_lock() {
+    if current.is_some() || !run.kind().pauses_operator() {
         status.degraded = last_halt(run);
     }
     if let Some(halt) = current.filter(|_| status.problems.is_empty()) {
@@ -587,7 +586,7 @@ fn report_login<T: Transport, C: Clock + 'static>(
             // next step as a sign of an unfinished upgrade.
             if !status.next_steps.is_empty() {
                 let mut steps = std::mem::take(&mut status.next_steps);
-                steps.extend(login_advice::steps(&failure));
+                steps.extend(repair_login(&failure, Some(&session.cluster)));
                 status.advise(steps);
             }
         }

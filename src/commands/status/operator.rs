@@ -2,7 +2,7 @@
 
 use crate::{
     commands::connect::session::KubeSession,
-    decide::operator::{reconciliation, unknown_protocol},
+    decide::operator::{next_release, reconciliation},
     k8s,
     model::cluster::Cluster,
     ports::{Clock, within},
@@ -37,5 +37,5 @@ pub(super) fn notes(cluster: &Cluster) -> impl Iterator<Item = String> {
         skips_backups.then(|| "the operator takes no backups while it is paused".to_owned());
     backups
         .into_iter()
-        .chain(unknown_protocol::obstacle(cluster).map(|it| it.0))
+        .chain(next_release::find_obstacle(cluster))
 }

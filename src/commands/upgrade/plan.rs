@@ -20,7 +20,10 @@ use crate::{
         config::server_config::ConfigChange,
         exit_code::ExitCode,
         kubernetes::replacement::Replacement,
-        run::plan::{Plan, PlanStep},
+        run::{
+            action::Action,
+            plan::{Plan, PlanStep},
+        },
     },
     ports::Clock,
     ui::document::{Document, UpgradePlan},
@@ -45,7 +48,12 @@ pub(super) fn of<T: Transport, C: Clock + Clone + 'static>(
         outline(record, survey, &evaluation.order_reason)
     };
     let mut plan = platform::plan::hand_over(plan, record, &survey.observed, request.driver_change);
-    plan.uses_maintenance = session.kubernetes.kube.uses_maintenance();
+    let sets_image = survey
+        .dry_runs
+        .iter()
+        .any(|it| matches!(it.0, Action::SetImage { .. }));
+    plan.uses_maintenance =
+        session.kubernetes.kube.uses_maintenance() && (record.kind().holds_lock() || sets_image);
     let voters = survey.observed.voters.known();
     plan.probe_seconds = voters.map(|it| it.probe_seconds.saturating_add(it.min_ready_seconds));
     plan.config_changes

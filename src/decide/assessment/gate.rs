@@ -67,6 +67,7 @@ pub(crate) const fn gate(id: ProblemId) -> (Gate, &'static [CheckId]) {
         P::NoEndpoint => (StopsNewVersion, &[CheckId::ServiceSelectors]),
         P::CannotLead => (StopsFleet, &[CheckId::BaoStandbyReads]),
         P::OperatorFailing => (StopsFleet, &[CheckId::OperatorReconciled]),
+        P::OperatorIgnoring => (Stops, &[CheckId::OperatorReconciled]),
         P::VersionDiffers => (StopsFleet, &[CheckId::BaoVersionsUniform]),
         P::CertificateExpiring => (Passes, &[CheckId::BaoTls]),
         P::PendingIrreversible => (Passes, &[CheckId::VersionOneWayPair]),

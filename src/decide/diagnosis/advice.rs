@@ -315,7 +315,7 @@ impl Halted<'_> {
                 ),
                 NextStep::run(
                     "To continue without the operator, which can then restart every pod again \
-                     without a step-down when it returns",
+                     when it returns",
                     self.resume()
                         .flag("--ignore-check", CheckId::OperatorTemplate),
                 ),

@@ -22,7 +22,7 @@ pub(crate) fn is_accepted(run: &RunRecord) -> bool {
 /// (`docs/facts/chart.md` H8).
 pub(crate) fn needs_deletion(run: &RunRecord, observed: &Observation) -> bool {
     let never = observed.budget.as_ref().is_some_and(|it| it.never_allows);
-    never && is_unavoidable(run) && !run.kind().uses_partition()
+    never && is_unavoidable(run) && run.kind().has_user_template()
 }
 
 /// Whether baoctl evicts a voter's pod or deletes it.

@@ -12,6 +12,18 @@ use std::{
 use super::{
     broken::Broken, catch_up_progress::CatchUp, hook_seen::HookSeen, operator_idle::fingerprint,
 };
+pub use super::{
+    caught_up::Reading,
+    leader_since::LeaderSince,
+    member_request::MemberRequest,
+    outage_watch::OutageWatch,
+    readiness::Readiness,
+    recent_commits::Commits,
+    refused_eviction::Refusal,
+    render_window::RenderWindow,
+    step_down::{StepDown, StepDownWatch},
+    unpaused::Unpaused,
+};
 use crate::{
     decide::facts::{leadership, limits::STEP_DOWN_FORGOTTEN},
     model::{
@@ -25,19 +37,6 @@ use crate::{
             raft::{Identity, Membership},
         },
     },
-};
-
-pub use super::{
-    caught_up::Reading,
-    leader_since::LeaderSince,
-    member_request::MemberRequest,
-    outage_watch::OutageWatch,
-    readiness::Readiness,
-    recent_commits::Commits,
-    refused_eviction::Refusal,
-    render_window::RenderWindow,
-    step_down::{StepDown, StepDownWatch},
-    unpaused::Unpaused,
 };
 
 /// What this process has observed and done so far.
@@ -87,7 +86,7 @@ pub struct History {
     /// Set if another user or controller unpaused the operator while this process ran the upgrade.
     pub unpaused: Option<Unpaused>,
     /// Tracks whether this process has temporarily unpaused the operator to render the pod
-    /// template.
+    /// template, or to complete its record.
     pub rendering: RenderWindow,
     /// The latest refused eviction.
     pub refused: Option<Refusal>,
@@ -104,6 +103,10 @@ pub struct History {
     /// The progress that this process last wrote to `status.upgrade`: the partition and the
     /// ordinals of the upgraded pods.
     pub published: Option<(u32, Vec<u32>)>,
+    /// Whether the spec has declared the run's target since this process began the run.
+    pub was_declared: bool,
+    /// Whether this process has sent the write that removes the run record.
+    pub is_leaving: bool,
     /// Whether this process has written the final status.
     pub completed: bool,
     /// The pods that are failing to start.
@@ -318,6 +321,11 @@ impl History {
             Action::SetImage { pool, .. } => self.image_set.push(*pool),
             Action::Complete => self.completed = true,
             Action::Unpause => self.rendering.open(),
+            Action::Delegate { task } => {
+                self.rendering.task = Some(*task);
+                self.rendering.open();
+            }
+            Action::Relinquish => self.is_leaving = true,
             Action::Publish {
                 current_partition,
                 completed_pods,
@@ -346,11 +354,11 @@ impl History {
             | Action::Record { .. }
             | Action::Declare { .. }
             | Action::ResetProgress
+            | Action::RequestRetry { .. }
             | Action::HoldUpgrade
             | Action::DisownTemplate
             | Action::Unhold { .. }
             | Action::HandOver { .. }
-            | Action::Relinquish
             | Action::RemoveRecord => {}
         }
     }
@@ -368,6 +376,8 @@ impl History {
                 | Action::Hold { .. }
                 | Action::ChangeMember { .. }
                 | Action::Unpause
+                | Action::Delegate { .. }
+                | Action::Relinquish
         ) {
             self.acted(action, now);
         }

@@ -1,7 +1,7 @@
 //! Tracks the period during which this process unpauses the operator so that it renders the pod
-//! template.
+//! template, or completes its record.
 
-use crate::model::cluster::Cluster;
+use crate::model::{cluster::Cluster, run::action::OperatorTask};
 
 /// Distinguishes this process's own unpausing from that of another user or controller.
 #[derive(Debug, Clone, Default)]
@@ -12,6 +12,8 @@ pub struct RenderWindow {
     opened_at: Option<i64>,
     /// How many times this process has unpaused the operator.
     pub(crate) attempts: u32,
+    /// What the operator was last unpaused for, if it keeps its own record.
+    pub(crate) task: Option<OperatorTask>,
 }
 
 impl RenderWindow {

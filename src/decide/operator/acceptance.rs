@@ -4,7 +4,10 @@
 use std::time::Duration;
 
 use super::reconciliation::{find_unpaused, has_applied, has_seen, stopping_error};
-use crate::model::{observation::Observation, operator::status::ControllerError};
+use crate::model::{
+    observation::Observation,
+    operator::{profile::Protocol, status::ControllerError},
+};
 
 /// A running operator responds within a second (`docs/facts/operator.md` P19).
 pub(crate) const SILENCE: Duration = Duration::from_secs(10);
@@ -48,7 +51,10 @@ pub(crate) fn judge(observed: &Observation, generation: i64, waited: Duration) -
         // Before it applies these changes, the operator works on Raft or on the read replicas' pods, or
         // finishes an earlier rollout.
         let is_changing = voters.replicas != cluster.spec.replicas
-            || voters.partition().is_some()
+            || (voters.partition().is_some()
+                || cluster
+                    .operator()
+                    .is_some_and(|it| it.profile.protocol == Protocol::OnDelete))
                 && !voters.has_deferred_template()
                 && voters.outdated().next().is_some()
             || cluster.operator_upgrade().is_some()

@@ -10,7 +10,11 @@ use crate::{
         cluster::Cluster,
         operator::spec::RoleBinding,
         repair::Contents,
-        server::login_failure::{LoginFailure, NoJwt},
+        rights::{
+            Object,
+            login::{AUDIENCE, JwtRole, OWN_ROLE},
+        },
+        server::login_failure::{LoginFailure, NoJwt, Refusal},
     },
 };
 
@@ -27,14 +31,12 @@ pub(crate) fn create_account(failure: &LoginFailure, cluster: &Cluster) -> Optio
     let needs_operator = (cluster.operator())
         .is_some_and(|it| it.profile.marks_owned_objects() && !it.profile.keeps_unmarked_objects());
     let preflight = Command::baoctl("preflight", &cluster.reference).arg("--trial");
-    (is_missing && (cluster.operator()).is_none_or(|it| it.profile.creates_upgrade_login())).then(
-        || {
-            NextStep::run(
-                "To create the login's ServiceAccount, run once with the Role for upgrades",
-                preflight.args(needs_operator.then_some("--as-operator")),
-            )
-        },
-    )
+    is_missing.then(|| {
+        NextStep::run(
+            "To create the login's ServiceAccount, run once with the Role for upgrades",
+            preflight.args(needs_operator.then_some("--as-operator")),
+        )
+    })
 }
 
 /// The steps after a restore that may have brought the operator's roles of another OpenBaoCluster. Until they
@@ -53,16 +55,48 @@ pub(crate) fn rebind_roles(snapshot: &Contents, cluster: &Cluster, before: &View
          an administrator of the snapshot",
     );
     let write = |it: &RoleBinding| {
+        // A snapshot from operator 0.7 lacks this role, and an update of one setting cannot create it.
+        if it.role == OWN_ROLE {
+            let account = Object::UpgradeAccount.name(&cluster.reference.name, "");
+            let role = JwtRole {
+                name: OWN_ROLE,
+                mount: "jwt-operator",
+                audience: AUDIENCE,
+                namespace: &cluster.reference.namespace,
+                account: &account.unwrap_or_default(),
+            };
+            return role.steps_to_create().into();
+        }
         // Without `role_type`, an update makes the role one for OIDC.
         let command =
             Command::new("bao", "write").arg(format!("auth/jwt-operator/role/{}", it.role));
-        NextStep::run(
+        vec![NextStep::run(
             format!("To replace the binding of {}", it.role),
             command.arg("role_type=jwt").arg(&it.setting),
-        )
+        )]
     };
     [why]
         .into_iter()
-        .chain(bindings.iter().map(write))
+        .chain(bindings.iter().flat_map(write))
         .collect()
+}
+
+/// The commands that create baoctl's own role, if that is what the login lacks.
+pub(crate) fn create_role(failure: &LoginFailure, cluster: &Cluster) -> Option<[NextStep; 2]> {
+    let LoginFailure::Refused {
+        cause: Refusal::NoRole,
+        attempt,
+        ..
+    } = failure
+    else {
+        return None;
+    };
+    let role = JwtRole {
+        name: OWN_ROLE,
+        mount: attempt.path.strip_prefix("auth/")?,
+        audience: AUDIENCE,
+        namespace: &cluster.reference.namespace,
+        account: &Object::UpgradeAccount.name(&cluster.reference.name, "")?,
+    };
+    (attempt.role == OWN_ROLE).then(|| role.steps_to_create())
 }

@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use crate::model::operator::profile::Protocol;
 use crate::{
     decide::{
         facts::pod_failure,
@@ -14,8 +13,11 @@ use crate::{
         run_choice::{declared, declared::Stage},
     },
     model::{
-        fact::Fact, kubernetes::workload::Workload, observation::Observation,
-        operation_lock::OperationLock, operator::status::ControllerError,
+        fact::Fact,
+        kubernetes::workload::Workload,
+        observation::Observation,
+        operation_lock::OperationLock,
+        operator::{profile::Protocol, status::ControllerError},
     },
 };
 
@@ -48,9 +50,10 @@ pub(crate) fn under_way(observed: &Observation) -> Option<OperatorWork> {
         patience: if runs { STEP } else { SILENCE },
     };
     let is_restarting = match cluster.operator()?.profile.protocol {
-        Protocol::Partition(_) | Protocol::Unknown => {
-            observed.workloads().any(|it| rolls_out(it, is_unpaused))
-        }
+        Protocol::Partition(_) => observed.workloads().any(|it| rolls_out(it, is_unpaused)),
+        Protocol::OnDelete => observed
+            .workloads()
+            .any(|it| rolls_out(it, is_unpaused) || is_unpaused && deletes_pods(it)),
     };
     if is_restarting {
         let left = observed.workloads().flat_map(Workload::outdated).count();
@@ -79,4 +82,9 @@ fn rolls_out(set: &Workload, is_unpaused: bool) -> bool {
         && (has_outdated || set.current_revision != set.update_revision)
         && (is_starting || set.is_rolling() || is_unpaused && has_outdated)
         && set.pods.iter().all(|it| pod_failure::class(it).is_none())
+}
+
+/// Whether the operator itself has pods left to replace, and none of them fails.
+fn deletes_pods(set: &Workload) -> bool {
+    set.outdated().next().is_some() && set.pods.iter().all(|it| pod_failure::class(it).is_none())
 }

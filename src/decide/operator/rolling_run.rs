@@ -3,6 +3,7 @@
 use super::{roll_forward::reverse_rollback, rollback::rolling_rollback_record};
 use crate::{
     decide::run_choice::{
+        ColourGoal,
         choice::RunChoice,
         declared,
         new_run::Beginning,
@@ -108,4 +109,31 @@ fn retarget(
     ))
     .run("To finish it", beginning.command("resume"))
     .run("To roll back", beginning.command("upgrade rollback")))
+}
+
+/// Applies `upgrade rollback` or `upgrade abort` to an unfinished rolling run.
+pub(crate) fn undo(
+    goal: &ColourGoal,
+    run: &RunRecord,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
+    let reference = &beginning.cluster.reference;
+    match goal {
+        ColourGoal::Rollback if run.is_restart() => Err(unfinished_run(run, reference)),
+        // Preflight refuses the rollback if the upgrade has passed its point of no return.
+        ColourGoal::Rollback if run.abandoned.is_some() => Ok(RunChoice::resumed(run.clone())),
+        ColourGoal::Rollback => Ok(RunChoice::resumed(rolling_rollback_record(
+            run,
+            None,
+            beginning.cluster,
+        ))),
+        ColourGoal::Abort if !run.is_restart() => {
+            let why = "abort applies to blue/green upgrades only, and the unfinished upgrade is a \
+                       rolling one";
+            Err(Refusal::new(why)
+                .run("To roll it back", beginning.command("upgrade rollback"))
+                .run("To finish it", beginning.command("resume")))
+        }
+        _ => Err(wrong_strategy(run, reference)),
+    }
 }

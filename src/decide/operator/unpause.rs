@@ -1,10 +1,12 @@
 //! Decides whether the end of a pause may let the operator apply the spec.
 
-use super::unknown_protocol;
+use jiff::Timestamp;
+use serde_json::json;
+
 use crate::{
     decide::{
         facts::versions::is_reversible,
-        run_choice::{declared::is_same_image, pause::declared_upgrade, refusal::Refusal},
+        run_choice::{pause::declared_upgrade, refusal::Refusal},
     },
     model::{
         advice::{command::Command, next_step::NextStep},
@@ -12,6 +14,8 @@ use crate::{
         cluster::Cluster,
         config::pending_spec::PendingSpec,
         image,
+        image::is_same_image,
+        operator::status::upgrade_status,
         version::Version,
         version_data::VersionData,
     },
@@ -21,10 +25,22 @@ use crate::{
 /// consent. `templates` are the server images of the cluster's StatefulSets.
 ///
 /// The operator only gets back a reversible upgrade that it had started before the pause.
-pub(crate) fn refuse_to_unpause(cluster: &Cluster, templates: &[String]) -> Result<(), Refusal> {
+pub(crate) fn refuse_to_unpause(
+    cluster: &Cluster,
+    templates: &[String],
+    now: Timestamp,
+) -> Result<(), Refusal> {
     let spec = &cluster.spec;
     if !unpauses(cluster) {
         return Ok(());
+    }
+    if upgrade_status(cluster).is_some_and(|it| it.is_overdue(now)) {
+        let why = "cannot end the pause: the deadline of the operator's upgrade has passed, so it \
+                   would report a failure and replace no more pods. The operator is still paused";
+        return Err(Refusal::new(why).run(
+            "To finish the upgrade with baoctl, which also ends the pause",
+            declared_upgrade(cluster),
+        ));
     }
     let current = cluster.current_version.as_deref();
     let has_image = templates.is_empty() || templates.iter().any(|it| is_rendered(cluster, it));
@@ -36,13 +52,10 @@ pub(crate) fn refuse_to_unpause(cluster: &Cluster, templates: &[String]) -> Resu
         Some(image) if has_version => image,
         _ => &spec.version,
     };
-    let steps = match unknown_protocol::obstacle(cluster) {
-        Some((_, instead)) => instead,
-        None => vec![NextStep::run(
-            "To upgrade with baoctl, which also ends the pause",
-            declared_upgrade(cluster),
-        )],
-    };
+    let steps = [NextStep::run(
+        "To upgrade with baoctl, which also ends the pause",
+        declared_upgrade(cluster),
+    )];
     Err(Refusal::new(format!(
         "cannot end the pause: the spec declares {target}, and the operator would upgrade to it \
          without baoctl's checks, your consent or a snapshot. The operator is still paused"
@@ -82,6 +95,17 @@ pub(crate) fn refuse_doubtful_spec(
         "Or, once you have tried the change on another cluster",
         Command::baoctl("resume", &cluster.reference).flag("--ignore-check", CheckId::OperatorSpec),
     ))
+}
+
+/// The step that unpauses the operator without baoctl.
+pub(crate) fn unpause_by_hand(cluster: &Cluster) -> NextStep {
+    let patch = Command::kubectl(&cluster.reference.namespace, "patch openbaocluster")
+        .arg(&cluster.reference.name)
+        .merge_patch(&json!({ "spec": { "paused": false } }));
+    NextStep::run(
+        "To unpause the operator, which then applies the spec without baoctl's checks",
+        patch,
+    )
 }
 
 /// Whether the end of the pause lets an operator reconcile again.
@@ -155,7 +179,7 @@ mod tests {
             cluster.current_version = current.map(str::to_owned);
             cluster.spec.version = version.to_owned();
             cluster.spec.image = declared.map(image);
-            let verdict = refuse_to_unpause(&cluster, &[image("2.6.1")]);
+            let verdict = refuse_to_unpause(&cluster, &[image("2.6.1")], Timestamp::UNIX_EPOCH);
             assert_eq!(verdict.is_ok(), ends, "{current:?} {version} {declared:?}");
         }
     }
@@ -201,7 +225,7 @@ mod tests {
             upgrade.target_version = started.to_owned();
             cluster.spec.version = declared.to_owned();
             cluster.spec.image = Some(image(declared));
-            let verdict = refuse_to_unpause(&cluster, &[image(started)]);
+            let verdict = refuse_to_unpause(&cluster, &[image(started)], Timestamp::UNIX_EPOCH);
             assert_eq!(verdict.is_ok(), ends, "{started} {declared}");
         }
     }

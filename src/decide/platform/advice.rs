@@ -2,16 +2,16 @@
 
 use crate::{
     decide::{
+        diagnosis::login_advice,
+        operator,
         operator::{
-            self,
-            partition::{self, blue_green, safe_to_unpause, take_over},
-            pinned_target,
+            on_delete,
+            partition::{blue_green, safe_to_unpause},
+            pinned_target, take_over,
         },
-        run_choice::{
-            Beginning, Refusal,
-            declared::{self, Stage},
-        },
-        stuck_upgrade::{self, Recovery},
+        run_choice::{Beginning, Refusal, declared, declared::Stage},
+        stuck_upgrade,
+        stuck_upgrade::Recovery,
     },
     model::{
         advice::next_step::NextStep,
@@ -23,6 +23,7 @@ use crate::{
         operator::profile::Protocol,
         platform::Platform,
         run::{record::RunRecord, run_kind::RunKind},
+        server::login_failure::LoginFailure,
     },
 };
 
@@ -31,7 +32,12 @@ pub(crate) fn find_problems(observed: &Observation) -> Vec<Problem> {
     match observed.cluster.known().map(Cluster::platform) {
         None | Some(Platform::Chart) => Vec::new(),
         Some(Platform::Operator(profile)) => match profile.protocol {
-            Protocol::Partition(_) | Protocol::Unknown => operator::problems::problems(observed),
+            Protocol::Partition(_) => operator::problems::problems(observed),
+            Protocol::OnDelete => {
+                let mut all = operator::problems::problems(observed);
+                all.extend(on_delete::ignored::find_problem(observed));
+                all
+            }
         },
     }
 }
@@ -41,7 +47,7 @@ pub(crate) fn admit_repair(cluster: &Cluster) -> Result<(), Refusal> {
     match cluster.platform() {
         Platform::Chart => Ok(()),
         Platform::Operator(profile) => match profile.protocol {
-            Protocol::Partition(_) | Protocol::Unknown => operator::repair::admit(cluster),
+            Protocol::Partition(_) | Protocol::OnDelete => operator::repair::admit(cluster),
         },
     }
 }
@@ -59,8 +65,8 @@ pub(crate) fn diagnose_upgrade(
             next: list_commands(run, &beginning),
         }),
         Platform::Operator(profile) => match profile.protocol {
-            Protocol::Partition(_) | Protocol::Unknown => {
-                partition::stuck_upgrade::diagnose(&beginning, assessment)
+            Protocol::Partition(_) | Protocol::OnDelete => {
+                operator::stuck_upgrade::diagnose(&beginning, assessment)
             }
         },
     }
@@ -70,7 +76,9 @@ pub(crate) fn diagnose_upgrade(
 pub(crate) fn list_commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextStep> {
     match run.kind() {
         RunKind::Chart(_) => stuck_upgrade::continue_evictions(run, beginning),
-        RunKind::Partition(_) => partition::stuck_upgrade::commands(run, beginning),
+        RunKind::Partition(_) | RunKind::OnDelete(_) => {
+            operator::stuck_upgrade::commands(run, beginning)
+        }
     }
 }
 
@@ -79,7 +87,7 @@ pub(crate) fn find_managers_upgrade(beginning: &Beginning<'_>) -> Option<RunReco
     let stage = declared::stage(beginning.cluster, beginning.observed);
     match beginning.cluster.platform() {
         Platform::Operator(profile) if stage == Some(Stage::Started) => match profile.protocol {
-            Protocol::Partition(_) | Protocol::Unknown => take_over::record(beginning).ok(),
+            Protocol::Partition(_) | Protocol::OnDelete => take_over::record(beginning).ok(),
         },
         Platform::Chart | Platform::Operator(_) => None,
     }
@@ -90,13 +98,15 @@ pub(crate) fn find_managers_upgrade(beginning: &Beginning<'_>) -> Option<RunReco
 pub(crate) fn restore_target(run: &RunRecord, cluster: &Cluster) -> Option<NextStep> {
     match run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => pinned_target::asks_for_another(run, cluster).then(|| {
-            let purpose = format!(
-                "To set the spec back to the run's target, {}",
-                run.target.version
-            );
-            NextStep::run(purpose, pinned_target::patch_to_target(run, cluster))
-        }),
+        RunKind::Partition(_) | RunKind::OnDelete(_) => {
+            pinned_target::asks_for_another(run, cluster).then(|| {
+                let purpose = format!(
+                    "To set the spec back to the run's target, {}",
+                    run.target.version
+                );
+                NextStep::run(purpose, pinned_target::patch_to_target(run, cluster))
+            })
+        }
     }
 }
 
@@ -107,7 +117,7 @@ pub(crate) fn keep_volumes(
     cluster: &ClusterRef,
 ) -> Vec<NextStep> {
     match run.kind() {
-        RunKind::Chart(_) => Vec::new(),
+        RunKind::Chart(_) | RunKind::OnDelete(_) => Vec::new(),
         RunKind::Partition(_) => blue_green::disown_commands(run, observed, cluster),
     }
 }
@@ -122,6 +132,16 @@ pub(crate) fn list_replaced_by_unpausing(
         kind @ RunKind::Partition(_) if kind.uses_partition() => {
             safe_to_unpause::list_exposed_pods(cluster, voters)
         }
+        RunKind::OnDelete(_) => voters.outdated().map(|it| it.pod.name.clone()).collect(),
         RunKind::Chart(_) | RunKind::Partition(_) => Vec::new(),
     }
+}
+
+/// The steps that fix a failed login.
+pub(crate) fn repair_login(failure: &LoginFailure, cluster: Option<&Cluster>) -> Vec<NextStep> {
+    let own = cluster.and_then(|it| match it.platform() {
+        Platform::Chart => None,
+        Platform::Operator(_) => operator::login::create_role(failure, it),
+    });
+    own.map_or_else(|| login_advice::steps(failure), Vec::from)
 }

@@ -3,7 +3,10 @@
 use crate::{
     decide::{
         chart,
-        operator::partition::{self, hand_over, rendering},
+        operator::{
+            on_delete,
+            partition::{self, hand_over, rendering},
+        },
     },
     model::{
         cluster::Cluster,
@@ -20,6 +23,7 @@ pub(crate) fn outline(run: &RunRecord, observed: &Observation, order_reason: &st
     match run.kind() {
         RunKind::Chart(_) => chart::plan::outline(run, observed, order_reason),
         RunKind::Partition(_) => partition::plan::outline(run, observed, order_reason),
+        RunKind::OnDelete(_) => on_delete::plan::outline(run, observed, order_reason),
     }
 }
 
@@ -34,7 +38,8 @@ pub(crate) fn hand_over(
         RunKind::Partition(_) if to == DriverChange::ToOperator => {
             hand_over::plan(plan, run, observed)
         }
-        RunKind::Chart(_) | RunKind::Partition(_) => plan,
+        RunKind::OnDelete(_) if to == DriverChange::ToOperator => on_delete::plan::hand_over(plan),
+        RunKind::Chart(_) | RunKind::Partition(_) | RunKind::OnDelete(_) => plan,
     }
 }
 
@@ -43,6 +48,7 @@ pub(crate) fn list_writes(run: &RunRecord, observed: &Observation) -> Vec<Action
     match run.kind() {
         RunKind::Chart(_) => chart::plan::list_writes(run, observed),
         RunKind::Partition(_) => partition::plan::writes::list(run, observed),
+        RunKind::OnDelete(_) => on_delete::plan::list_writes(run, observed),
     }
 }
 
@@ -55,5 +61,6 @@ pub(crate) fn warn_of_later_rollout(
     match run.kind() {
         RunKind::Chart(_) => cluster.chart()?.values_to_change(run),
         RunKind::Partition(_) => rendering::pending_rollout(run, cluster, policy),
+        RunKind::OnDelete(_) => on_delete::publication::warn_of_later_rollout(run, cluster),
     }
 }

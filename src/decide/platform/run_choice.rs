@@ -2,17 +2,17 @@
 
 use crate::{
     decide::{
-        chart,
-        operator::partition,
+        chart, operator,
+        operator::{on_delete, partition},
         run_choice::{
-            Beginning, Goal, Refusal, RunChoice,
+            Beginning, ColourGoal, Goal, Refusal, RunChoice,
             work::{Aim, Facts, Purpose, Run, Work},
         },
     },
     model::{
         operator::profile::Protocol,
         platform::Platform,
-        run::{intent::DriverChange, record::RunRecord},
+        run::{intent::DriverChange, record::RunRecord, run_kind::RunKind},
     },
 };
 
@@ -29,9 +29,13 @@ pub(crate) fn choose_run(
             chart::run_choice::choose_run(goal, stored, beginning)
         }
         Platform::Operator(profile) => match profile.protocol {
-            // Commands refuse an unknown protocol before they write, but `status` still describes its upgrade.
-            Protocol::Partition(_) | Protocol::Unknown => {
-                partition::run_choice::choose_run(goal, driver_change, stored, beginning)
+            Protocol::Partition(_) => {
+                on_delete::run_choice::refuse_under_earlier_operator(stored)?;
+                operator::run_choice::choose_run(goal, driver_change, stored, beginning)
+            }
+            Protocol::OnDelete => {
+                let stored = stored.map(on_delete::run_choice::adopt).transpose()?;
+                operator::run_choice::choose_run(goal, driver_change, stored.as_ref(), beginning)
             }
         },
     }
@@ -55,5 +59,46 @@ pub(crate) fn choose_work(aim: Aim<'_>, facts: Facts<'_>) -> Result<Work, Refusa
         }
         Platform::Chart => chart::pending_change::select(aim.goal, facts, choose),
         Platform::Operator(_) => choose(aim.goal).map(Work::from),
+    }
+}
+
+/// Chooses the run for a command of a blue/green upgrade.
+pub(crate) fn choose_blue_green(
+    goal: &ColourGoal,
+    stored: Option<&RunRecord>,
+    beginning: &Beginning<'_>,
+) -> Result<RunChoice, Refusal> {
+    match beginning.cluster.operator().map(|it| it.profile.protocol) {
+        None | Some(Protocol::Partition(_)) => {
+            partition::blue_green_run::choose_run(goal, stored, beginning)
+        }
+        Some(Protocol::OnDelete) => Err(on_delete::run_choice::refuse_blue_green(
+            goal, stored, beginning,
+        )),
+    }
+}
+
+/// Completes the record that takes over the operator's blue/green upgrade.
+pub(crate) fn take_over_blue_green(
+    run: RunRecord,
+    beginning: &Beginning<'_>,
+) -> Result<RunRecord, Refusal> {
+    partition::blue_green_take_over::complete_record(run, beginning)
+}
+
+/// Why a run cannot be handed to the operator, or leave its last pod to it.
+pub(crate) fn find_driver_obstacle(
+    run: &RunRecord,
+    driver_change: DriverChange,
+    beginning: &Beginning<'_>,
+) -> Option<&'static str> {
+    match run.kind() {
+        RunKind::Chart(_) => None,
+        RunKind::Partition(_) => {
+            partition::driver_change::find_obstacle(run, driver_change, beginning)
+        }
+        RunKind::OnDelete(_) => {
+            on_delete::run_choice::find_driver_obstacle(run, driver_change, beginning)
+        }
     }
 }

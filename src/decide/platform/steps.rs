@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use crate::{
     decide::{
         Decision, chart,
-        operator::partition::{
-            self, blue_green, published_progress, rollout_hold, safe_to_unpause, shown_phase,
+        operator::{
+            on_delete, partition,
+            partition::{blue_green, published_progress, rollout_hold, safe_to_unpause},
+            shown_phase, template,
         },
         world::World,
     },
@@ -24,6 +26,7 @@ pub(crate) fn choose_next(world: &World<'_>, cluster: &Cluster) -> Decision {
     match world.run.kind() {
         RunKind::Chart(_) => chart::steps::choose_next(world, cluster),
         RunKind::Partition(_) => partition::steps::choose_next(world, cluster),
+        RunKind::OnDelete(_) => on_delete::steps::choose_next(world, cluster),
     }
 }
 
@@ -36,7 +39,7 @@ pub(crate) fn keep_hold(
     decision: Decision,
 ) -> Decision {
     match world.run.kind() {
-        RunKind::Chart(_) => decision,
+        RunKind::Chart(_) | RunKind::OnDelete(_) => decision,
         RunKind::Partition(_) => rollout_hold::keep_hold(world, set, pool, old, decision),
     }
 }
@@ -49,7 +52,7 @@ pub(crate) fn stop_other_rollout(
     old: &[&Pod],
 ) -> Option<Action> {
     match world.run.kind() {
-        RunKind::Chart(_) => None,
+        RunKind::Chart(_) | RunKind::OnDelete(_) => None,
         RunKind::Partition(_) => rollout_hold::stop_rollout(world, set, pool, old),
     }
 }
@@ -59,13 +62,14 @@ pub(crate) fn hold_before_leaving(world: &World<'_>) -> Option<Action> {
     match world.run.kind() {
         RunKind::Chart(_) => None,
         RunKind::Partition(_) => safe_to_unpause::hold_before_leaving(world),
+        RunKind::OnDelete(_) => template::pause_again(world),
     }
 }
 
 /// Whether a change of the template makes the run replace a pod again that it has upgraded.
 pub(crate) fn replaces_pod_again(world: &World<'_>, set: &Workload) -> bool {
     match world.run.kind() {
-        RunKind::Chart(_) => false,
+        RunKind::Chart(_) | RunKind::OnDelete(_) => false,
         // A restart replaces its own pods in any case, and its plan shows their changes.
         RunKind::Partition(_) => {
             rollout_hold::list_outdated_again(world, set).any(|it| !world.run.restarts(&it.pod))
@@ -76,7 +80,7 @@ pub(crate) fn replaces_pod_again(world: &World<'_>, set: &Workload) -> bool {
 /// Whether the run is moving the clients to another StatefulSet, and so must not stop.
 pub(crate) fn is_changing_over(run: &RunRecord, observed: &Observation) -> bool {
     match run.kind() {
-        RunKind::Chart(_) => false,
+        RunKind::Chart(_) | RunKind::OnDelete(_) => false,
         RunKind::Partition(_) => blue_green::is_changing_over(run, observed),
     }
 }
@@ -84,7 +88,7 @@ pub(crate) fn is_changing_over(run: &RunRecord, observed: &Observation) -> bool 
 /// Whether the resource has yet to show that this voter is done.
 pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
     match world.run.kind() {
-        RunKind::Chart(_) => false,
+        RunKind::Chart(_) | RunKind::OnDelete(_) => false,
         RunKind::Partition(_) => published_progress::awaits_publication(world, ordinal),
     }
 }
@@ -93,7 +97,7 @@ pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
 pub(crate) fn find_missing_phase(world: &World<'_>, reason: UpgradingReason) -> Option<String> {
     match world.run.kind() {
         RunKind::Chart(_) => None,
-        RunKind::Partition(_) => shown_phase::find_missing(world, reason),
+        RunKind::Partition(_) | RunKind::OnDelete(_) => shown_phase::find_missing(world, reason),
     }
 }
 
@@ -101,14 +105,14 @@ pub(crate) fn find_missing_phase(world: &World<'_>, reason: UpgradingReason) -> 
 pub(crate) fn may_show_phase_first(decision: &Decision, world: &World<'_>) -> bool {
     match world.run.kind() {
         RunKind::Chart(_) => false,
-        RunKind::Partition(_) => shown_phase::may_precede(decision, world),
+        RunKind::Partition(_) | RunKind::OnDelete(_) => shown_phase::may_precede(decision, world),
     }
 }
 
 /// The write that a stopping run still owes for the pods that are `done`.
 pub(crate) fn publish_last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
     match world.run.kind() {
-        RunKind::Chart(_) => None,
-        RunKind::Partition(_) => shown_phase::publish_last_progress(world, done),
+        RunKind::Chart(_) | RunKind::OnDelete(_) => None,
+        RunKind::Partition(_) => published_progress::publish_last_progress(world, done),
     }
 }

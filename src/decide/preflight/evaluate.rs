@@ -6,26 +6,26 @@ use super::{
     node_id, nodes, plugin_stanzas, plugins, quota, raft, replacement, reviewer_token, seal,
     services, storage, token, trial, verdict, version, without_login, workload,
 };
-use crate::decide::chart::checks as chart;
-use crate::decide::operator::checks::last_backup;
-use crate::decide::operator::checks::ownership_marks;
-use crate::decide::operator::checks::pending_spec;
-use crate::decide::operator::checks::release;
-use crate::decide::operator::checks::resource;
-use crate::decide::operator::partition::checks::blue_green;
-use crate::decide::operator::partition::checks::job_images;
-use crate::decide::operator::partition::checks::rollout;
-use crate::decide::operator::partition::checks::template;
-use crate::model::blue_green::blue_green_run::BlueGreenRun;
-use crate::model::check::CheckId;
-use crate::model::check::Scope;
-use crate::model::check::check_functions;
-use crate::model::check::finding::Finding;
-use crate::model::check::remark::Remark;
-use crate::model::cluster::Cluster;
-use crate::model::kubernetes::workload::Workload;
-use crate::model::operator::OperatorCluster;
-use crate::model::run::run_kind::RunKind;
+use crate::{
+    decide::{
+        chart::checks as chart,
+        operator::{
+            checks::{
+                image, last_backup, ownership_marks, pending_spec, release, resource, rollout,
+            },
+            partition::checks::blue_green,
+        },
+        platform::checks as platform,
+    },
+    model::{
+        blue_green::blue_green_run::BlueGreenRun,
+        check::{CheckId, Scope, check_functions, finding::Finding, remark::Remark},
+        cluster::Cluster,
+        kubernetes::workload::Workload,
+        operator::OperatorCluster,
+        run::run_kind::RunKind,
+    },
+};
 
 /// The function of a check, by what it takes for granted.
 #[derive(Clone, Copy)]
@@ -56,14 +56,14 @@ fn evaluate_row(preflight: &Preflight<'_>, id: CheckId, function: Function) -> O
     let run = preflight.run;
     let observed = &preflight.survey.observed;
     match (id.rules().scope, run.kind()) {
-        (Scope::Operator | Scope::Partition, RunKind::Chart(_)) => {
+        (Scope::Operator, RunKind::Chart(_)) => {
             return Some(skip_without_operator(id));
         }
-        (Scope::Chart, RunKind::Partition(_)) => return None,
+        (Scope::Chart, RunKind::Partition(_) | RunKind::OnDelete(_)) => return None,
         (Scope::BlueGreen, _) if run.blue_green.is_none() => return None,
         (Scope::All | Scope::BlueGreen, _)
         | (Scope::Chart, RunKind::Chart(_))
-        | (Scope::Operator | Scope::Partition, RunKind::Partition(_)) => {}
+        | (Scope::Operator, RunKind::Partition(_) | RunKind::OnDelete(_)) => {}
     }
     Some(match function {
         Any(check) => check(preflight),

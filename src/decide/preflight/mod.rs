@@ -11,7 +11,7 @@ pub(super) mod config;
 mod cure;
 mod disruption_budget;
 pub(crate) mod doubt;
-mod evaluate;
+pub(crate) mod evaluate;
 mod excuse;
 pub(crate) mod idle;
 mod intent;

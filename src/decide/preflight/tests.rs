@@ -185,12 +185,7 @@ fn a_healthy_cluster_passes_and_every_check_reports_a_finding() {
     let mut ids: Vec<&str> = findings.iter().map(|finding| finding.id.as_str()).collect();
     let mut listed: Vec<&str> = CheckId::ALL
         .iter()
-        .filter(|it| {
-            matches!(
-                it.rules().scope,
-                Scope::All | Scope::Operator | Scope::Partition
-            )
-        })
+        .filter(|it| matches!(it.rules().scope, Scope::All | Scope::Operator))
         .map(|it| it.as_str())
         .collect();
     ids.sort_unstable();

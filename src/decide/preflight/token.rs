@@ -2,7 +2,7 @@
 
 use super::{Preflight, evaluate_fact};
 use crate::{
-    decide::{diagnosis::login_advice, facts::leadership},
+    decide::{diagnosis::login_advice, facts::leadership, platform},
     model::{
         advice::{command::Command, next_step::NextStep},
         check::{CheckId, finding::Finding},
@@ -33,8 +33,9 @@ pub(super) fn login(preflight: &Preflight<'_>) -> Finding {
         (Fact::Known(login), Some(failure)) => {
             let source = &login.source;
             let message = format!("using the token from {source}, because the login failed");
-            return Finding::warn(ID, format!("{message}: {failure}"))
-                .steps(login_advice::steps(failure));
+            return Finding::warn(ID, format!("{message}: {failure}")).steps(
+                platform::advice::repair_login(failure, preflight.survey.observed.cluster.known()),
+            );
         }
         (Fact::Unknown(why), None) => Finding::unknown(ID, format!("{FAILED}: {why}")),
         (Fact::Unknown(_), Some(failure)) => {
@@ -48,7 +49,10 @@ pub(super) fn login(preflight: &Preflight<'_>) -> Finding {
             let finding = finding(ID, format!("{FAILED}: {failure}"));
             match login_advice::for_own_account(failure, &preflight.run.user) {
                 Some(steps) if is_unattended => return finding.steps(steps),
-                _ => finding.steps(login_advice::steps(failure)),
+                _ => finding.steps(platform::advice::repair_login(
+                    failure,
+                    preflight.survey.observed.cluster.known(),
+                )),
             }
         }
     };

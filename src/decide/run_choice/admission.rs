@@ -36,7 +36,10 @@ pub(crate) fn required_flags(
     stage: Option<Stage>,
     user: &str,
 ) -> impl Iterator<Item = &'static str> + use<> {
-    let is_operators = stage == Some(Stage::Started) || cluster.is_locked_for_upgrade();
+    let stored = cluster.run.known().and_then(Option::as_ref);
+    let needs_lock = stored.is_none_or(|it| it.kind().holds_lock());
+    let is_operators =
+        stage == Some(Stage::Started) || needs_lock && cluster.is_locked_for_upgrade();
     let pause = cluster.pause_requested.as_ref();
     let is_anothers = pause.is_some_and(|it| !it.is_for(user, false));
     [

@@ -7,7 +7,7 @@ use crate::{
         advice::command::Command,
         cluster::Cluster,
         fact::Fact,
-        image::{repository, tag},
+        image::is_same_image,
         kubernetes::workload::{Pod, UpdateStrategy, Workload},
         observation::Observation,
         server::node::NodeView,
@@ -81,21 +81,12 @@ pub(crate) fn command_to_finish(cluster: &Cluster, observed: &Observation) -> Co
     }
 }
 
-fn has_pod_of_other_image(voters: &Workload) -> bool {
+pub(crate) fn has_pod_of_other_image(voters: &Workload) -> bool {
     let outdated = voters.pods.iter();
     outdated
         .filter(|pod| pod.revision != voters.update_revision)
         .filter_map(|pod| pod.image.as_deref().zip(voters.image.as_deref()))
         .any(|(pod, template)| !is_same_image(pod, template))
-}
-
-/// Whether `running` is `declared`, possibly pinned to a digest by the operator or by admission.
-pub(crate) fn is_same_image(running: &str, declared: &str) -> bool {
-    let is_pinned = running.contains('@') && !declared.contains('@');
-    running == declared
-        || is_pinned
-            && repository(running) == repository(declared)
-            && tag(running).is_none_or(|running| Some(running) == tag(declared))
 }
 
 /// Whether the spec names another version or image than the one that runs.

@@ -164,6 +164,7 @@ impl Beginning<'_> {
         };
         let superseded = declared.filter(|it| *it != from && *it != version);
         RunRecord {
+            v: cluster.record_format(),
             from_image,
             paused_before: cluster.paused_without_request(),
             newest_active,

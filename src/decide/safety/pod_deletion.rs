@@ -13,7 +13,7 @@ use crate::model::{
     names::{ClusterRef, PodName, Pool},
     observation::Observation,
     run::{
-        action::{Action, Hold, ReleaseBy},
+        action::{Action, Hold, OperatorTask, ReleaseBy},
         record::RunRecord,
     },
 };
@@ -62,6 +62,9 @@ impl PodDeletion {
             Action::HandOver { .. } | Action::Unpause | Action::Relinquish if is_upgrading => {
                 observed.workloads().flat_map(names).collect()
             }
+            Action::Delegate {
+                task: OperatorTask::PublishTemplate,
+            } => observed.workloads().flat_map(names).collect(),
             Action::ScaleToNone { revision } => {
                 let set = revision.statefulset(&observed.cluster.known()?.reference.name);
                 return Some(Self {

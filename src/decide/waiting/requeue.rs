@@ -120,6 +120,7 @@ pub(crate) fn after_one(blocker: &Blocker, world: &World<'_>) -> Duration {
         Blocker::Unseen { .. }
         | Blocker::OperatorNotPaused
         | Blocker::AwaitingTemplate { .. }
+        | Blocker::AwaitingOperator { .. }
         | Blocker::JobsRunning { .. }
         | Blocker::NotObserved { .. }
         | Blocker::PodMissing { .. }

@@ -227,12 +227,16 @@ fn timeout(blocker: &Blocker, world: &World<'_>) -> (Duration, HaltReason) {
         Blocker::Unseen { .. } | Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => {
             (2 * MINUTE, HaltReason::Unobservable)
         }
-        Blocker::OperatorNotPaused | Blocker::NotStill { .. } => {
-            (5 * MINUTE, HaltReason::WaitedTooLong)
-        }
+        Blocker::OperatorNotPaused
+        | Blocker::NotStill { .. }
+        | Blocker::AwaitingOperator { .. } => (5 * MINUTE, HaltReason::WaitedTooLong),
         // One minute is enough: a change of the spec wakes the operator at once (P23), and
         // verifying an image takes seconds.
-        Blocker::AwaitingTemplate { .. } => (MINUTE, HaltReason::TemplateNotRendered),
+        Blocker::AwaitingTemplate { .. } if world.run.kind().holds_lock() => {
+            (MINUTE, HaltReason::TemplateNotRendered)
+        }
+        // An operator that keeps its own record first watches Raft for several passes (P67).
+        Blocker::AwaitingTemplate { .. } => (2 * MINUTE, HaltReason::TemplateNotRendered),
         // Allow more than the 10 minutes after which the operator's executor Job gives up
         // (`docs/facts/operator.md` P29).
         Blocker::JobsRunning { .. } => (12 * MINUTE, HaltReason::WaitedTooLong),

@@ -27,10 +27,14 @@ use crate::{
             intent::StepDownVia,
             pause::PauseRequest,
             record::RunRecord,
+            run_kind::RunKind,
         },
         server::node::NodeView,
     },
-    ports::{BaoNodes, Checkpoints, Clock, Freshness, PortError, Progress, Workloads, WriteMode},
+    ports::{
+        BaoNodes, Checkpoints, Clock, Freshness, PortError, Progress, TemplateWrite, Workloads,
+        WriteMode,
+    },
 };
 
 /// How long to retry adding a snapshot to the run record.
@@ -62,6 +66,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
     ) -> Result<Option<RunRecord>, PortError> {
         let Ports { kube, nodes, .. } = self.ports;
         let cluster = known(observed.cluster.known(), "the cluster resource")?;
+        let is_on_delete = matches!(run.kind(), RunKind::OnDelete(_));
         match action {
             Action::TakeLock { .. } => {
                 let message = format!("upgrade to {}", run.target.version);
@@ -106,6 +111,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 let progress = progress_of(run, cluster, *current_partition, completed_pods);
                 kube.publish(cluster, &progress, mode).await?;
             }
+            Action::ResetProgress if is_on_delete => {
+                kube.reset_upgrade(cluster, &cluster.spell(&run.target.version), mode)
+                    .await?;
+            }
             Action::ResetProgress => {
                 let upgrade = known(upgrade_status(cluster), "status.upgrade")?;
                 // Keep the target that is already in the status. With the run's own target, the
@@ -123,7 +132,10 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
                 kube.publish_halt(cluster, &hold, self.ports.clock.wall())
                     .await?;
             }
-            Action::Unpause => kube.clear_pause(cluster, Some(Some(false))).await?,
+            Action::Unpause | Action::Delegate { .. } => {
+                kube.clear_pause(cluster, Some(Some(false))).await?;
+            }
+            Action::RequestRetry { request } => kube.request_retry(cluster, request).await?,
             Action::PublishHalt { halt, at } => kube.publish_halt(cluster, halt, *at).await?,
             Action::CommitEntry { node } => nodes.touch(pod(observed, node)?).await?,
             Action::Hold { pool, hold } => {
@@ -131,7 +143,17 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             }
             Action::SetImage { pool, image } => {
                 let workload = workload(observed, *pool)?;
-                let stored = kube.set_image(workload, image, mode).await?;
+                let stored = if is_on_delete {
+                    let template = TemplateWrite {
+                        pool: *pool,
+                        version: &cluster.spell(&run.target.version),
+                        image,
+                        is_rollback: run.abandoned.is_some(),
+                    };
+                    kube.publish_template(workload, &template, mode).await?
+                } else {
+                    kube.set_image(workload, image, mode).await?
+                };
                 return Ok(stored.map(|stored| record_admitted_image(run, stored)));
             }
             Action::DisownTemplate => {
@@ -150,7 +172,7 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             Action::StepDown { node } => self.step_down(node, observed, cluster).await?,
             Action::Unhold { pool } => {
                 let normal = match pool {
-                    Pool::Voters if cluster.uses_blue_green() => Hold::OnDelete,
+                    Pool::Voters if cluster.uses_blue_green() || is_on_delete => Hold::OnDelete,
                     _ => Hold::Partition(0),
                 };
                 kube.unhold(workload(observed, *pool)?, normal, mode)
@@ -172,6 +194,11 @@ impl<K: Kube, B: BaoNodes, C: Clock> Act<'_, K, B, C> {
             | Action::ScaleUp { .. }
             | Action::DeletePart { .. } => {
                 return Box::pin(self.execute_blue_green(action, observed, run, mode)).await;
+            }
+            Action::Complete if is_on_delete => {
+                let voters = workload(observed, Pool::Voters)?;
+                kube.complete_upgrade(cluster, voters, &cluster.spell(&run.target.version), mode)
+                    .await?;
             }
             Action::Complete => {
                 let version = run.target.version.to_string();

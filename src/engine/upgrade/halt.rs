@@ -101,7 +101,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
             }
             // This write wakes the operator, so it precedes the condition that the operator would reset.
             self.record_halt(ownership, &halt, observed).await;
-            if self.run.kind().holds_lock() {
+            if self.run.kind().pauses_operator() {
                 self.publish(ownership, &halt, observed).await?;
                 let is_untouched = observed
                     .cluster
@@ -238,7 +238,7 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
                     return Ok(());
                 }
             };
-            let action = if cluster.lock().is_some() {
+            let action = if run.kind().holds_lock() && cluster.lock().is_some() {
                 Action::Complete
             } else {
                 Action::Relinquish

@@ -5,7 +5,9 @@ use std::time::Duration;
 use super::{reconcile::Engine, run_state::RunState};
 use crate::{
     decide::{
-        facts::{control::is_under_way, limits::STEP_DOWN_IS_SLOW},
+        facts::{
+            control::is_under_way, limits::STEP_DOWN_IS_SLOW, target_reached::asks_for_target,
+        },
         safety::cluster_health::{cluster_health, is_seen},
     },
     engine::{
@@ -86,6 +88,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         }
         if let Some(cluster) = observed.cluster.known() {
             run_state.history.begun |= is_under_way(&self.run, cluster);
+            run_state.history.was_declared |=
+                run_state.history.begun && asks_for_target(&self.run, cluster);
         }
         self.operator_quiet(run_state, &observed).await;
         let mut events =

@@ -32,7 +32,8 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let quiet = {
             let world = self.world(run_state, observed);
             // A takeover may take the operator's lock only until the operator counts as quiet.
-            !cluster.is_locked_for_upgrade() && find_activity(&world, cluster).is_none()
+            !(self.run.kind().holds_lock() && cluster.is_locked_for_upgrade())
+                && find_activity(&world, cluster).is_none()
         };
         if quiet {
             run_state.history.operator_quiet = true;

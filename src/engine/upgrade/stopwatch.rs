@@ -83,6 +83,8 @@ impl Stopwatch {
             | Action::ResetProgress
             | Action::HoldUpgrade
             | Action::Unpause
+            | Action::Delegate { .. }
+            | Action::RequestRetry { .. }
             | Action::HandOver { .. }
             | Action::Relinquish
             | Action::RemoveRecord => {}

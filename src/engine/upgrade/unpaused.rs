@@ -48,9 +48,9 @@ impl<K: Kube, B: Bao, C: Clock> Engine<'_, K, B, C> {
         let holds = voters.is_some_and(|voters| voters.strategy == UpdateStrategy::OnDelete);
         let endangered = (holds || becomes)
             && observed.cluster.known().is_some_and(is_paused)
-            // Exclude blue/green runs: the operator itself uses `OnDelete` for their StatefulSets.
-            && self.run.kind().replaces_pods()
-            // Exclude the actions that unpause the operator on purpose.
+            // In other runs, the operator itself uses `OnDelete`.
+&& self.run.kind().uses_partition()
+// Exclude the actions that unpause the operator on purpose.
             && !matches!(action, Action::Relinquish | Action::Unpause);
         if !endangered {
             return std::future::pending().await;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use jiff::SignedDuration;
 use serde_json::{Map, Value, json};
 
-use super::partition::status::stamp;
+use super::status::stamp;
 use crate::{
     k8s::client::{
         errors::clean,

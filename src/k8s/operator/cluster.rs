@@ -24,17 +24,15 @@ use crate::{
             OperatorCluster, OwnershipMarks,
             profile::OperatorProfile,
             spec::{ImageFailurePolicy, OperatorSpec},
-            status::{Backup, Condition, ControllerError, OperatorStatus, UpgradeStatus},
+            status::{
+                Backup, Condition, ControllerError, OperatorStatus, UpgradeInputs, UpgradeStatus,
+            },
         },
         run::{pause::PauseRequest, record::RunRecord},
         text::sanitize::sanitized,
     },
     ports::PortError,
 };
-
-/// The OpenBao JWT role to log in with for an upgrade, if the spec names none. The operator creates
-/// this role (`docs/facts/operator.md` P8).
-const DEFAULT_ROLE: &str = "openbao-operator-upgrade";
 
 /// Parses an OpenBaoCluster. Operator releases have renamed some fields, so those are looked up
 /// under each of their names.
@@ -70,7 +68,7 @@ pub(crate) fn parse(
         pause_requested: annotation(PAUSE_REQUESTED).map(|text| pause_of(text)),
         manager: Manager::Operator(Box::new(OperatorCluster {
             profile,
-            spec: parse_spec(spec, object),
+            spec: parse_spec(spec, object, profile),
             status: parse_status(status)?,
             deleting: meta.deletion_timestamp.is_some(),
             unpaused_by: ownership::unpaused_by(object),
@@ -102,7 +100,7 @@ fn parse_declared(spec: &Value) -> Option<ClusterSpec> {
     })
 }
 
-fn parse_spec(spec: &Value, object: &DynamicObject) -> OperatorSpec {
+fn parse_spec(spec: &Value, object: &DynamicObject, profile: OperatorProfile) -> OperatorSpec {
     let name = object.metadata.name.as_deref().unwrap_or_default();
     OperatorSpec {
         paused: flag(spec, "/paused"),
@@ -114,11 +112,13 @@ fn parse_spec(spec: &Value, object: &DynamicObject) -> OperatorSpec {
         blue_green: text(spec, "/upgrade/strategy").as_deref() == Some("BlueGreen"),
         blue_green_spec: blue_green::spec(at(spec, "/upgrade/blueGreen").unwrap_or(&Value::Null)),
         pre_upgrade_snapshot: flag(spec, "/upgrade/preUpgradeSnapshot").unwrap_or_default(),
+        retry_request: text(spec, "/upgrade/requests/retry"),
         backup_schedule: text(spec, "/backup/schedule"),
         executor_image: text(spec, "/upgrade/image")
             .or_else(|| text(spec, "/upgrade/executorImage")),
-        jwt_role: text(spec, "/upgrade/jwtAuthRole").unwrap_or_else(|| DEFAULT_ROLE.to_owned()),
-        role_bindings: role_bindings::of(object),
+        jwt_role: text(spec, "/upgrade/jwtAuthRole")
+            .unwrap_or_else(|| profile.default_role().to_owned()),
+        role_bindings: role_bindings::of(object, profile),
         unseal: text(spec, "/unseal/type").unwrap_or_else(|| "static".to_owned()),
         verifies_images: is_verifying(spec, "/imageVerification"),
         job_image_policy: is_verifying(spec, JOB_VERIFICATION)
@@ -191,6 +191,10 @@ fn parse_upgrade(upgrade: &Value) -> Option<UpgradeStatus> {
         failure_message: raw(upgrade, "/failure/message")
             .or_else(|| raw(upgrade, "/lastErrorMessage"))
             .map(clean),
+        inputs: upgrade.get("inputs").map(|it| UpgradeInputs {
+            image: text(it, "/image"),
+            readiness_seconds: it["readinessSeconds"].as_i64().unwrap_or_default(),
+        }),
     })
 }
 

@@ -164,8 +164,8 @@ fn detect_protocol(
     object: Option<&DynamicObject>,
     sets: &[Rc<StatefulSet>],
 ) -> Protocol {
-    if object.is_some_and(|it| has_later_protocol(&it.data["status"])) {
-        return Protocol::Unknown;
+    if object.is_some_and(|it| has_on_delete_protocol(&it.data["status"])) {
+        return Protocol::OnDelete;
     }
     Protocol::Partition(detect_generation(group, object, sets))
 }
@@ -175,9 +175,9 @@ fn find_untested_release(sets: &[Rc<StatefulSet>]) -> Option<(u64, u64)> {
     newest.filter(|it| *it > OperatorProfile::NEWEST_TESTED)
 }
 
-/// Whether the operator after 0.7 has written the status (P65). If it was installed during a pause, it has
+/// Whether an operator from 0.8 has written the status (P65). If it was installed during a pause, it has
 /// written only its conditions. An earlier operator keeps those, but does not renew them.
-fn has_later_protocol(status: &Value) -> bool {
+fn has_on_delete_protocol(status: &Value) -> bool {
     let seen_by = |kind: &str| {
         let mut conditions = status["conditions"].as_array()?.iter();
         conditions.find(|it| it["type"] == kind)?["observedGeneration"].as_i64()
@@ -321,18 +321,18 @@ mod tests {
             ];
             json!({ "conditions": all })
         };
-        assert!(has_later_protocol(&json!({ "controllerState": {} })));
-        assert!(has_later_protocol(&conditions(4)));
-        assert!(!has_later_protocol(&conditions(3)));
-        assert!(!has_later_protocol(&Value::Null));
+        assert!(has_on_delete_protocol(&json!({ "controllerState": {} })));
+        assert!(has_on_delete_protocol(&conditions(4)));
+        assert!(!has_on_delete_protocol(&conditions(3)));
+        assert!(!has_on_delete_protocol(&Value::Null));
     }
 
     #[test]
     fn only_the_operators_init_image_shows_an_untested_release() {
         for (image, expected) in [
-            ("mirror/kubebao/openbao-init:0.8.1", Some((0, 8))),
+            ("mirror/kubebao/openbao-init:0.9.1", Some((0, 9))),
             ("mirror/openbao-init:1.0.0@sha256:00", Some((1, 0))),
-            ("mirror/kubebao/openbao-init:0.7.9", None),
+            ("mirror/kubebao/openbao-init:0.8.9", None),
             ("mirror/kubebao/openbao-init:edge", None),
             ("busybox:1.37.0", None),
         ] {

@@ -9,10 +9,10 @@ use crate::{
         errors::clean,
         fields::{at, flag, text},
     },
-    model::operator::spec::RoleBinding,
+    model::operator::{profile::OperatorProfile, spec::RoleBinding},
 };
 
-pub(super) fn of(object: &DynamicObject) -> Vec<RoleBinding> {
+pub(super) fn of(object: &DynamicObject, profile: OperatorProfile) -> Vec<RoleBinding> {
     let spec = &object.data["spec"];
     if flag(spec, "/selfInit/oidc/enabled") != Some(true) {
         return Vec::new();
@@ -31,8 +31,13 @@ pub(super) fn of(object: &DynamicObject) -> Vec<RoleBinding> {
     let jobs = ["upgrade", "restore", "backup"].into_iter();
     let jobs = jobs.filter(|it| *it != "backup" || at(spec, "/backup").is_some());
     let jobs = jobs.map(|job| RoleBinding {
-        role: text(spec, &format!("/{job}/jwtAuthRole"))
-            .unwrap_or_else(|| format!("openbao-operator-{job}")),
+        role: text(spec, &format!("/{job}/jwtAuthRole")).unwrap_or_else(|| {
+            if job == "upgrade" {
+                profile.default_role().to_owned()
+            } else {
+                format!("openbao-operator-{job}")
+            }
+        }),
         setting: format!("bound_subject=system:serviceaccount:{prefix}-{job}-serviceaccount"),
     });
     controller.into_iter().chain(jobs).collect()
@@ -48,7 +53,7 @@ mod tests {
         let metadata =
             json!({ "name": "new", "namespace": "v", "uid": "1", "annotations": annotations });
         let object = serde_json::from_value(json!({ "metadata": metadata, "spec": spec }));
-        let bindings = of(&object.expect("an object")).into_iter();
+        let bindings = of(&object.expect("an object"), OperatorProfile::default()).into_iter();
         bindings
             .map(|it| format!("{} {}", it.role, it.setting))
             .collect()

@@ -115,7 +115,8 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-/// Whether this is the operator's admission lock, which lets only controllers create its pods.
+/// Whether this is one of the operator's policies that let only controllers create its pods. The API
+/// server reports either one.
 fn is_lock(policy: &str) -> bool {
-    policy.contains("lock-managed-resource")
+    policy.contains("lock-managed-resource") || policy.contains("protect-bootstrap-voter")
 }

@@ -124,7 +124,7 @@ impl Launch<'_> {
         let name = self.config_map;
         match self.generated {
             Generated::Operator => {
-                let projection = Projection::whole(Source::ConfigMap(name.to_owned()));
+                let projection = Projection::of_config_map(name, self.volumes);
                 let render = |text: &str| rendered_by_operator(text, self.name);
                 self.merge(&[projection], CONFIG, sources, &mut found, render);
             }

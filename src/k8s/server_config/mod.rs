@@ -42,6 +42,7 @@ pub(super) use self::{
     sources::{Source, failed_read},
     trial::{ConfigInput, RealConfig, chart_inputs},
     values::CREATES_DIRECTORY,
+    volumes::Projection,
 };
 pub(crate) use self::{
     manifests::{Manifests, RenderedObjects},

@@ -44,7 +44,7 @@ fn backing(volume: &Volume) -> Backing {
 }
 
 /// A ConfigMap or Secret in a volume, and which of its keys appear there as files.
-pub(super) struct Projection {
+pub(in crate::k8s) struct Projection {
     pub(super) source: Source,
     pub(super) optional: bool,
     items: Option<Vec<KeyToPath>>,
@@ -59,8 +59,19 @@ impl Projection {
         }
     }
 
+    /// A ConfigMap as a pod mounts it. From 0.8, the operator's key has a digest (`docs/facts/operator.md` P65).
+    pub(in crate::k8s) fn of_config_map(name: &str, volumes: &[Volume]) -> Self {
+        let mut maps = volumes.iter().filter_map(|it| it.config_map.as_ref());
+        Self {
+            items: maps
+                .find(|it| it.name == name)
+                .and_then(|it| it.items.clone()),
+            ..Self::whole(Source::ConfigMap(name.to_owned()))
+        }
+    }
+
     /// Returns the ConfigMap or Secret key that is mounted at `path` within the volume.
-    pub(super) fn key_of<'a>(&'a self, path: &'a str) -> &'a str {
+    pub(in crate::k8s) fn key_of<'a>(&'a self, path: &'a str) -> &'a str {
         let item = self.items.iter().flatten().find(|item| item.path == path);
         item.map_or(path, |item| &item.key)
     }

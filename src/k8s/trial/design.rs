@@ -24,7 +24,7 @@ use crate::{
     k8s::{
         adapter::Kube,
         replacement::{Comparison, Rollout, changes},
-        server_config::{self, ConfigInput, Generated, RenderedObjects, Source},
+        server_config::{self, ConfigInput, Generated, Projection, RenderedObjects, Source},
         workload::statefulsets,
     },
     model::{
@@ -295,7 +295,8 @@ impl<C: Clock + 'static> Kube<C> {
         let source = Source::ConfigMap(cluster.config_map());
         let contents = self.read_source(&source).await;
         let contents = contents.map_err(|gap| PortError::Forbidden(gap.to_string()))?;
-        let text = contents.and_then(|mut it| it.data.remove(generated.key()));
+        let projection = Projection::of_config_map(&cluster.config_map(), volumes);
+        let text = contents.and_then(|mut it| it.data.remove(projection.key_of(generated.key())));
         let text = text.ok_or_else(|| PortError::NotFound(source.to_string()))?;
         let file = (
             generated.key().to_owned(),

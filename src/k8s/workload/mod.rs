@@ -17,7 +17,7 @@ pub(super) mod ownership;
 pub(super) mod pods;
 pub(super) mod port;
 pub(super) mod quotas;
-mod revisions;
+pub(crate) mod revisions;
 mod runner;
 pub(super) mod services;
 pub(super) mod statefulset_writes;

@@ -1,6 +1,6 @@
 //! Reads the ControllerRevisions of a StatefulSet.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, rc::Rc};
 
 use k8s_openapi::api::apps::v1::ControllerRevision;
 use kube::ResourceExt as _;
@@ -20,12 +20,23 @@ impl<C: Clock + 'static> Kube<C> {
         &self,
         set: &Workload,
     ) -> Result<Vec<TemplateRevision>, PortError> {
-        let what = "controllerrevisions";
-        let (all, _) = self.list::<ControllerRevision>(what, "").await?;
-        let owned = all
+        Ok(self
+            .owned_revisions(set)
+            .await?
             .iter()
-            .filter(|it| it.owner_references().iter().any(|it| it.uid == set.uid));
-        Ok(owned.map(|it| parse(it)).collect())
+            .map(|it| parse(it))
+            .collect())
+    }
+
+    pub(in crate::k8s) async fn owned_revisions(
+        &self,
+        set: &Workload,
+    ) -> Result<Vec<Rc<ControllerRevision>>, PortError> {
+        let (mut all, _) = self
+            .list::<ControllerRevision>("controllerrevisions", "")
+            .await?;
+        all.retain(|it| it.owner_references().iter().any(|it| it.uid == set.uid));
+        Ok(all)
     }
 
     pub(crate) async fn read_named_revisions(
@@ -51,7 +62,7 @@ impl<C: Clock + 'static> Kube<C> {
     }
 }
 
-fn parse(revision: &ControllerRevision) -> TemplateRevision {
+pub(in crate::k8s) fn parse(revision: &ControllerRevision) -> TemplateRevision {
     let containers = revision.data.0.pointer("/spec/template/spec/containers");
     let mut containers = containers
         .and_then(|it| it.as_array())

@@ -16,7 +16,8 @@ use crate::{
         client::wire::MANAGER,
         names::{
             CONTAINER, MAINTENANCE, MAINTENANCE_OURS, NO_UID, OPERATOR_HOLDS, RENDERED_GENERATION,
-            RENDERED_IMAGE, SAVED_STRATEGY, TEMPLATE_HASH, is_name,
+            RENDERED_IMAGE, RENDERED_VERSION, REQUESTED_IMAGE, SAVED_STRATEGY, TEMPLATE_HASH,
+            UPGRADE_ATTEMPT, is_name,
         },
     },
     model::{
@@ -222,6 +223,13 @@ fn parse_rendered(set: &StatefulSet) -> Option<Rendered> {
             .and_then(|it| it.parse().ok())
             .unwrap_or_default(),
         is_deferred: (annotations.get(TEMPLATE_HASH)).is_some_and(|it| it.starts_with("deferred:")),
+        version: annotations
+            .get(RENDERED_VERSION)
+            .map(|it| sanitized(it, LONGEST)),
+        requested_image: annotations
+            .get(REQUESTED_IMAGE)
+            .map(|it| sanitized(it, LONGEST)),
+        is_for_upgrade: annotations.contains_key(UPGRADE_ATTEMPT),
     })
 }
 

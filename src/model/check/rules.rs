@@ -21,8 +21,6 @@ pub(crate) enum Scope {
     All,
     /// The report of a chart cluster shows the check as skipped.
     Operator,
-    /// Like `Operator`, but only with `Protocol::Partition`.
-    Partition,
     /// Other reports omit the check.
     BlueGreen,
     /// Other reports omit the check.

@@ -10,7 +10,7 @@ use super::{
         UserSteps, WaitIfFailed, WaitIfUnknown,
     },
     Need::{BlueGreenReads, EveryServer, Leader, Login, Standbys, Voters, Writes},
-    Scope::{BlueGreen, Chart, Operator, Partition},
+    Scope::{BlueGreen, Chart, Operator},
     Waivable::{Never, OnlyWithRaft, UnlessIrreversible, UnlessNewerHasLed, UnlessUnknownOnResume},
     When::{Always, Template, Unhealthy},
     checks,
@@ -120,18 +120,18 @@ checks! {
     OperatorReconciled "operator.reconciled" Any(release::check_reconciled),
         check("the operator reports no error that would outlast the run")
         .only(Operator);
-    OperatorTemplate "operator.template" OfCluster(template::template),
+    OperatorTemplate "operator.template" OfCluster(platform::check_template),
         check("the operator starts no rollout of its own after the run")
-        .only(Partition);
-    ImageVerification "image.verification" OfCluster(template::verification),
+        .only(Operator);
+    ImageVerification "image.verification" OfCluster(image::verification),
         check("the image is verified, if the cluster requires that")
-        .only(Partition);
-    ImagePinned "image.pinned" OfCluster(template::check_pinned),
+        .only(Operator);
+    ImagePinned "image.pinned" OfCluster(image::check_pinned),
         check("the image has a digest, if the cluster verifies images")
-        .only(Partition);
-    ImageJobs "image.jobs" OfOperator(job_images::check),
+        .only(Operator);
+    ImageJobs "image.jobs" OfOperator(platform::check_jobs),
         check("the images of the hook and the step-down Job are verified, if the cluster requires that")
-        .only(Partition);
+        .only(Operator);
     OperatorSpec "operator.spec" Any(pending_spec::check),
         check("the spec has no other change that the operator applies after the run")
         .only(Operator);
@@ -174,7 +174,7 @@ checks! {
         .when(Always).needs(&[Voters]).excused_by(&[StartingPod, Cure, Correction, FormerMember]);
     WorkloadRevisionsClean "workload.revisions-clean" OfVoters(rollout::revisions_clean),
         check("all pods run the current revision of the template")
-        .only(Partition).needs(&[Voters]);
+        .only(Operator).needs(&[Voters]);
     WorkloadTerminationGrace "workload.termination-grace" OfVoters(workload::grace),
         check("the termination grace period is long enough for a leader to exit")
         .needs(&[Voters]);

@@ -136,6 +136,15 @@ pub struct Rendered {
     /// Whether the operator replaces no pod for this template, as after a switch from `BlueGreen`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_deferred: bool,
+    /// The `spec.version` that the voters' template was rendered from.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// The voters' image as the spec asked for it, before any verification.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requested_image: Option<String>,
+    /// Whether the operator has published the template for the upgrade in its own record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_for_upgrade: bool,
 }
 
 /// `spec.updateStrategy`.

@@ -5,7 +5,11 @@
 
 use serde::Serialize;
 
-use crate::model::{platform::ApiGroup, version::Version};
+use crate::model::{
+    platform::ApiGroup,
+    rights::login::{OPERATORS_ROLE, OWN_ROLE},
+    version::Version,
+};
 
 /// A range of releases with [`Protocol::Partition`], named after the behaviour by which baoctl detects it. Each
 /// generation also has the features of the earlier ones.
@@ -40,8 +44,9 @@ pub enum Protocol {
     /// Up to 0.7. The operator lowers the StatefulSet's partition, or runs a blue/green upgrade. A run
     /// takes its lock and writes its status.
     Partition(OperatorGeneration),
-    /// The operator keeps state that baoctl's writes would contradict (P65).
-    Unknown,
+    /// From 0.8 (P65). The voters always use `OnDelete`, and the operator keeps its own record of an upgrade. A run
+    /// lets it publish the template, replaces the pods while it is paused, and lets it complete that record.
+    OnDelete,
 }
 
 impl Default for Protocol {
@@ -66,7 +71,7 @@ pub struct OperatorProfile {
 /// The P numbers refer to `docs/facts/operator.md`.
 impl OperatorProfile {
     /// The major and minor version of the newest operator that the tests run beside.
-    pub(crate) const NEWEST_TESTED: (u64, u64) = (0, 7);
+    pub(crate) const NEWEST_TESTED: (u64, u64) = (0, 8);
     /// The field manager of everything that the operator creates.
     pub(crate) const MANAGER: &'static str = "openbao-operator";
     /// The field manager of the upgrade progress.
@@ -80,7 +85,7 @@ impl OperatorProfile {
     fn is_since(self, generation: OperatorGeneration) -> bool {
         match self.protocol {
             Protocol::Partition(own) => own >= generation,
-            Protocol::Unknown => true,
+            Protocol::OnDelete => true,
         }
     }
 
@@ -88,15 +93,21 @@ impl OperatorProfile {
     fn is_partition_since(self, generation: OperatorGeneration) -> bool {
         match self.protocol {
             Protocol::Partition(own) => own >= generation,
-            Protocol::Unknown => false,
+            Protocol::OnDelete => false,
         }
     }
 
-    /// Whether baoctl has the rules to upgrade and repair a cluster beside this operator.
-    pub(crate) const fn is_supported(self) -> bool {
-        match self.protocol {
-            Protocol::Partition(_) => true,
-            Protocol::Unknown => false,
+    /// Whether the operator's controller for conditions also writes `status.currentVersion` (P16, P65).
+    pub(crate) fn has_version_beside_conditions(self) -> bool {
+        self.is_partition_since(OperatorGeneration::Initial)
+    }
+
+    /// The role to log in with if the spec names none.
+    pub(crate) fn default_role(self) -> &'static str {
+        if self.creates_upgrade_login() {
+            OPERATORS_ROLE
+        } else {
+            OWN_ROLE
         }
     }
 

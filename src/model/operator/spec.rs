@@ -40,12 +40,14 @@ pub struct OperatorSpec {
     pub blue_green_spec: BlueGreenSpec,
     /// `spec.upgrade.preUpgradeSnapshot`.
     pub pre_upgrade_snapshot: bool,
+    /// `spec.upgrade.requests.retry`.
+    pub retry_request: Option<String>,
     /// `spec.backup.schedule`.
     pub backup_schedule: Option<String>,
     /// `spec.upgrade.image`, or `executorImage` for operators that use that field name.
     pub executor_image: Option<String>,
     /// The role of OpenBao's JWT auth method that baoctl logs in with: `spec.upgrade.jwtAuthRole`,
-    /// or the operator's default.
+    /// or the default for this operator.
     pub jwt_role: String,
     /// What the roles that self-initialization has created for the operator must accept.
     pub role_bindings: Vec<RoleBinding>,

@@ -123,6 +123,25 @@ pub struct UpgradeStatus {
     pub failure_reason: Option<String>,
     /// The message for `failure_reason`.
     pub failure_message: Option<String>,
+    /// What the operator has accepted for this upgrade. Only `Protocol::OnDelete` records that.
+    pub inputs: Option<UpgradeInputs>,
+}
+
+impl UpgradeStatus {
+    /// Whether the operator has marked the upgrade as failed for its age, or will as soon as it runs.
+    pub(crate) fn is_overdue(&self, now: Timestamp) -> bool {
+        let mut limits = self.started_at.iter().zip(&self.inputs);
+        limits.any(|(at, inputs)| now.duration_since(*at).as_secs() >= inputs.readiness_seconds)
+    }
+}
+
+/// `status.upgrade.inputs`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct UpgradeInputs {
+    /// `spec.image` when the upgrade began.
+    pub image: Option<String>,
+    /// How long the whole upgrade may take.
+    pub readiness_seconds: i64,
 }
 
 /// The last successful backup, from `status.backup`.

@@ -3,6 +3,7 @@
 mod cluster_kind;
 mod grants;
 mod kubernetes;
+pub(crate) mod login;
 mod openbao;
 mod purpose;
 mod recovery;

@@ -71,6 +71,17 @@ pub enum Action {
     HoldUpgrade,
     /// Set `spec.paused=false`, so that the operator renders the pod template.
     Unpause,
+    /// Set `spec.paused=false`, so that the operator does its part of the upgrade. Nothing keeps it from
+    /// replacing pods meanwhile.
+    Delegate {
+        /// What the run then waits for.
+        task: OperatorTask,
+    },
+    /// Write `spec.upgrade.requests.retry`, so that the operator continues an upgrade that it has marked as failed.
+    RequestRetry {
+        /// The new value, which differs for each failure.
+        request: String,
+    },
     /// Write the reason for the halt to the failure in `status.upgrade` and to the Degraded
     /// condition.
     PublishHalt {
@@ -235,6 +246,17 @@ pub enum Action {
     RemoveRecord,
 }
 
+/// A part of an upgrade that the operator does for a run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub enum OperatorTask {
+    /// Publish the pod template of the target.
+    PublishTemplate,
+    /// Complete its record of the upgrade.
+    CompleteUpgrade,
+}
+
 /// A change to a Raft member, requested from the leader. A promotion or demotion takes effect only
 /// in autopilot's next round, up to 10 s later. A removal has no such delay
 /// (`docs/facts/openbao.md` O23).
@@ -342,6 +364,7 @@ impl Action {
                 | Self::Release { .. }
                 | Self::ClearFailure { .. }
                 | Self::Unpause
+                | Self::Delegate { .. }
                 | Self::Relinquish
                 | Self::RemoveRecord
                 | Self::ChangeMember { .. }

@@ -2,7 +2,16 @@
 
 use std::fmt;
 
-use crate::model::run::action::{Action, Hold, ReleaseBy};
+use crate::model::run::action::{Action, Hold, OperatorTask, ReleaseBy};
+
+impl fmt::Display for OperatorTask {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::PublishTemplate => "published the pod template",
+            Self::CompleteUpgrade => "completed its record of the upgrade",
+        })
+    }
+}
 
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -33,6 +42,8 @@ impl fmt::Display for Action {
             Self::ResetProgress => f.write_str("reset the progress of the abandoned upgrade"),
             Self::HoldUpgrade => f.write_str("keep the operator from continuing the upgrade"),
             Self::Unpause => f.write_str("unpause the operator to render the pod template"),
+            Self::Delegate { task } => write!(f, "unpause the operator until it has {task}"),
+            Self::RequestRetry { .. } => f.write_str("ask the operator to retry its upgrade"),
             Self::PublishHalt { halt, .. } => {
                 write!(f, "record the halt reason {}", halt.reason.code())
             }

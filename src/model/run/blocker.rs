@@ -35,6 +35,12 @@ pub enum Blocker {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         error: Option<String>,
     },
+    /// Every pod has the target, but the operator has not completed its record of the upgrade.
+    AwaitingOperator {
+        /// The error that the operator reports.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        error: Option<String>,
+    },
     /// The OpenBaoCluster and the StatefulSet must stay unchanged for a minimum time, which shows
     /// that the paused operator has stopped writing to them.
     NotStill {
@@ -368,6 +374,7 @@ impl Blocker {
             Self::Unseen { .. }
             | Self::OperatorNotPaused
             | Self::AwaitingTemplate { .. }
+            | Self::AwaitingOperator { .. }
             | Self::NotStill { .. }
             | Self::JobsRunning { .. }
             | Self::NotObserved { .. }

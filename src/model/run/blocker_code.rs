@@ -9,6 +9,7 @@ impl Blocker {
         match self {
             Self::Unseen { .. } => "Unseen",
             Self::AwaitingTemplate { .. } => "AwaitingTemplate",
+            Self::AwaitingOperator { .. } => "AwaitingOperator",
             Self::OperatorNotPaused => "OperatorNotPaused",
             Self::NotStill { .. } => "NotStill",
             Self::JobsRunning { .. } => "JobsRunning",

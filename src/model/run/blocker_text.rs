@@ -52,8 +52,12 @@ impl fmt::Display for Blocker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Unseen { what, why } => write!(f, "{what} could not be observed: {why}"),
-            Self::AwaitingTemplate { error } => {
-                f.write_str("the operator has not rendered the pod template")?;
+            Self::AwaitingTemplate { error } | Self::AwaitingOperator { error } => {
+                f.write_str(if matches!(self, Self::AwaitingTemplate { .. }) {
+                    "the operator has not rendered the pod template"
+                } else {
+                    "the operator has not completed its record of the upgrade"
+                })?;
                 error
                     .iter()
                     .try_for_each(|error| write!(f, "; it reports {error}"))

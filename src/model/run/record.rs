@@ -277,8 +277,11 @@ impl RunRecord {
     /// new kind of run, give its record a higher version (`docs/development/formats.md`).
     pub const FORMAT: u32 = 1;
     /// The format version for a blue/green run in which blue's object names have no revision
-    /// suffix. baoctl reads no higher version as a run record.
+    /// suffix.
     pub(crate) const FORMAT_UNREVISIONED: u32 = 2;
+    /// The format version of a run with `Protocol::OnDelete`, which earlier releases must not continue. The
+    /// versions in between are those of repairs.
+    pub(crate) const FORMAT_ON_DELETE: u32 = 6;
     /// The annotation's key.
     pub const ANNOTATION: &'static str = "baoctl.openbao.org/run";
 

@@ -10,6 +10,7 @@ use crate::model::{cluster::Cluster, run::record::RunRecord};
 pub(crate) enum RunKind {
     Chart(ChartRun),
     Partition(PartitionRun),
+    OnDelete(OnDeleteRun),
 }
 
 /// A run on a Helm chart cluster.
@@ -34,6 +35,14 @@ pub(crate) enum PartitionRun {
     BlueGreen,
 }
 
+/// A run under an operator with `Protocol::OnDelete`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum OnDeleteRun {
+    /// A rolling upgrade or rollback.
+    Rolling,
+    Restart,
+}
+
 /// Where the target of a run is declared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TargetSource {
@@ -51,7 +60,7 @@ impl RunKind {
         match self {
             Self::Chart(ChartRun::Rollout | ChartRun::Restart) => TargetSource::Template,
             Self::Chart(ChartRun::SetImage) => TargetSource::SetImage,
-            Self::Partition(_) => TargetSource::Spec,
+            Self::Partition(_) | Self::OnDelete(_) => TargetSource::Spec,
         }
     }
 
@@ -63,27 +72,27 @@ impl RunKind {
 
 /// Who holds the cluster.
 impl RunKind {
-    /// Whether the operator must stay paused until the run ends.
+    /// Whether the operator must stay paused while the run replaces pods. Such a run shows its state in the conditions.
     pub(crate) const fn pauses_operator(self) -> bool {
         match self {
             Self::Chart(_) => false,
-            Self::Partition(_) => true,
+            Self::Partition(_) | Self::OnDelete(_) => true,
         }
     }
 
-    /// Whether the run holds the operation lock, and writes its progress, halt and result to the status.
+    /// Whether the run holds the operation lock, and writes the record of the upgrade in the operator's place.
     pub(crate) const fn holds_lock(self) -> bool {
         match self {
-            Self::Chart(_) => false,
+            Self::Chart(_) | Self::OnDelete(_) => false,
             Self::Partition(_) => true,
         }
     }
 
-    /// Whether the operator has created a login for the run, with the policy that it needs.
+    /// Whether the run has a default login, with the policy that it needs.
     pub(crate) const fn has_operator_login(self) -> bool {
         match self {
             Self::Chart(_) => false,
-            Self::Partition(_) => true,
+            Self::Partition(_) | Self::OnDelete(_) => true,
         }
     }
 }
@@ -95,7 +104,7 @@ impl RunKind {
     /// values instead (`decide::steps::chart_partition`).
     pub(crate) const fn uses_partition(self) -> bool {
         match self {
-            Self::Chart(_) | Self::Partition(PartitionRun::BlueGreen) => false,
+            Self::Chart(_) | Self::OnDelete(_) | Self::Partition(PartitionRun::BlueGreen) => false,
             Self::Partition(_) => true,
         }
     }
@@ -103,7 +112,7 @@ impl RunKind {
     /// Returns true if Kubernetes does not replace the pods, so baoctl must evict each one.
     pub(crate) const fn only_evicts(self) -> bool {
         match self {
-            Self::Chart(_) | Self::Partition(PartitionRun::Restart) => true,
+            Self::Chart(_) | Self::OnDelete(_) | Self::Partition(PartitionRun::Restart) => true,
             Self::Partition(_) => false,
         }
     }
@@ -111,7 +120,7 @@ impl RunKind {
     /// Whether a deleted pod gets the target without a write to the update strategy, as far as the platform decides that.
     pub(crate) const fn recreates_on_target(self) -> bool {
         match self {
-            Self::Chart(_) => true,
+            Self::Chart(_) | Self::OnDelete(_) => true,
             Self::Partition(_) => false,
         }
     }
@@ -140,6 +149,11 @@ impl RunRecord {
             Some(_) if restarts => RunKind::Chart(ChartRun::Restart),
             Some(_) if self.template_image.is_some() => RunKind::Chart(ChartRun::SetImage),
             Some(_) => RunKind::Chart(ChartRun::Rollout),
+            None if self.v == Self::FORMAT_ON_DELETE => RunKind::OnDelete(if restarts {
+                OnDeleteRun::Restart
+            } else {
+                OnDeleteRun::Rolling
+            }),
             None if restarts => RunKind::Partition(PartitionRun::Restart),
             None if self.blue_green.is_some() => RunKind::Partition(PartitionRun::BlueGreen),
             None if self.cr_only => RunKind::Partition(PartitionRun::CrOnly),

@@ -9,7 +9,7 @@ use crate::model::{
     names::ClusterRef,
     run::{
         record::RunRecord,
-        run_kind::{ChartRun, PartitionRun, RunKind, TargetSource},
+        run_kind::{ChartRun, OnDeleteRun, PartitionRun, RunKind, TargetSource},
     },
     version::Version,
 };
@@ -66,12 +66,13 @@ impl<'a> UpgradeLine<'a> {
                     cr_only: run.cr_only,
                 },
                 RunKind::Partition(PartitionRun::BlueGreen) => Opening::BlueGreen,
-                RunKind::Partition(PartitionRun::Restart) | RunKind::Chart(ChartRun::Restart) => {
-                    Opening::Restart
-                }
+                RunKind::Partition(PartitionRun::Restart)
+                | RunKind::Chart(ChartRun::Restart)
+                | RunKind::OnDelete(OnDeleteRun::Restart) => Opening::Restart,
                 RunKind::Chart(ChartRun::SetImage) => Opening::SetImage,
                 RunKind::Partition(PartitionRun::Rolling | PartitionRun::CrOnly)
-                | RunKind::Chart(ChartRun::Rollout) => Opening::Rolling,
+                | RunKind::Chart(ChartRun::Rollout)
+                | RunKind::OnDelete(OnDeleteRun::Rolling) => Opening::Rolling,
             },
             cluster,
             to: &run.target.version,

@@ -8,7 +8,6 @@ mod exit_codes;
 mod fleet;
 pub(crate) mod idle_cluster;
 pub(crate) mod input_files;
-mod later_operator;
 mod rbac;
 mod replaced_cluster;
 mod requests;

@@ -201,7 +201,7 @@ fn each_command_works_with_its_least_privilege_role() {
 }
 
 #[test]
-fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
+fn self_init_requests_bind_each_policy_to_one_service_account() {
     let line = format!("rbac prod -n vault --self-init {OFFLINE}");
     let text = printed(&line);
     assert!(text.contains("--service-account baoctl-prod-repair --auth-role baoctl-repair"));
@@ -216,6 +216,16 @@ fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
         "openbao-internal"
     );
 
+    assert_eq!(
+        requests[2]["policy"]["policy"],
+        printed("rbac --openbao-policy")
+    );
+    assert_eq!(requests[3]["path"], "auth/jwt-operator/role/baoctl-upgrade");
+    assert_eq!(
+        requests[3]["data"]["bound_subject"],
+        "system:serviceaccount:vault:prod-upgrade-serviceaccount"
+    );
+
     let text = printed(&format!(
         "{line} --for repair --service-account sre -o json"
     ));
@@ -224,8 +234,9 @@ fn self_init_requests_bind_the_repair_policy_to_one_service_account() {
         requests[1]["data"]["bound_subject"],
         "system:serviceaccount:vault:sre"
     );
+    assert!(requests[2].is_null());
     for flags in [
-        "--for rolling",
+        "--for bluegreen",
         "--kind statefulset",
         "--openbao-policy",
         "--service-account a:b",

@@ -115,6 +115,10 @@ const PLATFORM_RULES: &[(&str, &[&str])] = &[
         "decide::operator::partition",
         &["src/decide/operator/partition/"],
     ),
+    (
+        "decide::operator::on_delete",
+        &["src/decide/operator/on_delete/"],
+    ),
 ];
 
 /// The types of one platform, and the calls that return them.
@@ -126,6 +130,7 @@ const PLATFORM_TYPES: &[&str] = &[
     "model::run::run_kind::RunKind",
     "model::run::run_kind::ChartRun",
     "model::run::run_kind::PartitionRun",
+    "model::run::run_kind::OnDeleteRun",
 ];
 const PLATFORM_CALLS: &[&str] = &[".operator()", ".chart()", ".platform()", ".manager"];
 

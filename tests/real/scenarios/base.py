@@ -36,7 +36,8 @@ class Scenario:
     `stage`: the CI stage that runs it. `alone`: it measures times for --bench, nothing runs
     beside it. `needs_chart`: it cannot run on the imitation of the Helm chart. `operator`: it runs
     beside this real operator, and passes only if that still manages its clusters at the end. `nodes`: it
-    requires exactly this many worker nodes, at least two.
+    requires exactly this many worker nodes, at least two. `first_operator`: its stack starts with this operator,
+    which the scenario then upgrades.
     """
 
     name: str
@@ -48,13 +49,14 @@ class Scenario:
     operator: Operator | None = None
     needs_plugins: bool = False
     nodes: int = 0
+    first_operator: Operator | None = None
 
     def require_software(self) -> None:
         """Raise NotAvailable if the scenario needs the real chart or operator, and this run lacks it."""
         if self.needs_chart and not helm.chart():
             raise NotAvailable("the real Helm chart is required; pass --chart DIR")
-        if self.operator:
-            require_operator(self.operator)
+        for operator in filter(None, (self.first_operator, self.operator)):
+            require_operator(operator)
 
     def run(self, ctx):
         """Run it, and remove what it made, whatever comes of it."""

@@ -96,3 +96,4 @@ SCENARIOS = [
     )
 ]
 SCENARIOS += beside_other(Operator.LEGACY, SCENARIOS, "drill-locked-member")
+SCENARIOS += beside_other(Operator.MAIN, SCENARIOS, *(it.name for it in SCENARIOS if it.operator is Operator.RELEASE))

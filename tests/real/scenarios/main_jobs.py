@@ -186,3 +186,4 @@ SCENARIOS = [
 _WITH_OPERATOR = [it.name for it in SCENARIOS if it.operator]
 SCENARIOS += beside_other(Operator.PREVIOUS, SCENARIOS, *_WITH_OPERATOR)
 SCENARIOS += beside_other(Operator.LEGACY, SCENARIOS, "job-rolling-operator")
+SCENARIOS += beside_other(Operator.MAIN, SCENARIOS, "job-pause", "job-pipeline-operator")

@@ -2,7 +2,6 @@
 
 import base64
 import datetime
-import json
 from typing import Any
 
 from fixture import names, pki
@@ -16,7 +15,7 @@ from stack.scenarios_run import Context
 from .base import NAME, Baoctl, Scenario, Stage, check, entry, image_of
 from .drill_case import TEXT, diagnosed, healthy
 from .events import on
-from .operator_case import FROM, TO, Entry, User, check_version, operated_cluster, under_load, writing
+from .operator_case import FROM, TO, Entry, User, beside_other, check_version, operated_cluster, under_load, writing
 from .repair_case import Case
 
 _REFUSED, _HALTED, _UNREACHABLE = 3, 5, 10
@@ -187,32 +186,6 @@ def repairs_in_a_row(ctx: Context) -> Entry:
     return healthy(case, FROM)
 
 
-def unknown_protocol(ctx: Context) -> Entry:
-    """Upgrades and repairs change nothing, and the other commands work."""
-    cluster = operated_cluster(ctx, replicas=1)
-    on_cluster = (NAME, "-n", cluster.namespace)
-
-    def run(command: str, *flags: str, expect: int = 0) -> Baoctl:
-        environment = {"BAO_TOKEN": cluster.token()}
-        return Baoctl(ctx, *command.split(), *on_cluster, *flags, output="json", environment=environment).finish(expect)
-
-    def written() -> str:
-        objects = [cluster.resource(), *cluster.objects("statefulsets"), *cluster.objects("serviceaccounts")]
-        return json.dumps([(it["metadata"]["name"], it["metadata"].get("generation")) for it in objects])
-
-    before = written()
-    refused = run("upgrade rolling", "--to", TO, "--allow-downtime", *_AS_OPERATOR, expect=_REFUSED)
-    run("repair quorum", "--survivor", f"{NAME}-0", *_AS_OPERATOR, expect=_REFUSED)
-    check(written() == before, f"{before} became {written()}")
-    printed = _printed(refused.result["error"]["nextSteps"])
-    Baoctl(ctx, *printed, output="json", environment={"BAO_TOKEN": cluster.token()}).finish()
-    run("status", "--check")
-    run("pause", "--wait")
-    run("upgrade rolling", "--to", TO, "--allow-downtime", *_AS_OPERATOR, expect=_REFUSED)
-    run("resume")
-    return entry(FROM, FROM)
-
-
 SCENARIOS = [
     Scenario(f"operator-{name}", Stage.OPERATOR, summary, body, operator=operator)
     for name, summary, body, operator in (
@@ -221,6 +194,6 @@ SCENARIOS = [
         ("after-restart", "an upgrade during the operator's own restart", after_restart, Operator.RELEASE),
         ("during-backup", "a pause during a backup, and a hand-over with a leading v", during_backup, Operator.RELEASE),
         ("repairs-in-a-row", "a member repair, and a recovery from that member", repairs_in_a_row, Operator.RELEASE),
-        ("unknown-protocol", "upstream's main branch is refused", unknown_protocol, Operator.MAIN),
     )
 ]
+SCENARIOS += beside_other(Operator.MAIN, SCENARIOS, "operator-after-restart", "operator-repairs-in-a-row")

@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -12,10 +13,10 @@ from fixture.cluster import OpenBaoCluster
 from fixture.operated import OperatedCluster, build_operated
 from fixture.still_managed import check_accepted
 from fixture.waiting import until
-from stack.operator import Operator
+from stack.operator import Operator, require
 from stack.scenarios_run import Context
 
-from .base import PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check
+from .base import NAME, PLAIN_ADMIN, Audit, Baoctl, Beside, Scenario, built, check
 
 Entry = dict[str, Any]
 
@@ -29,6 +30,9 @@ def operated_cluster(
     ctx: Context, version: str = FROM, to: str | tuple[str, ...] = TO, **options: Any
 ) -> OperatedCluster:
     """Return a new cluster in the scenario's own namespace. The options are those of `build_operated`."""
+    if require().operator is Operator.MAIN and "requests" not in options:
+        printed = Baoctl(ctx, "rbac", NAME, "-n", ctx.name, "--self-init", output="json").finish()
+        options["requests"] = json.loads(printed.stdout)
     cluster: OperatedCluster = built(ctx, version, to, make=build_operated, namespace=ctx.name, **options)[0]
     return cluster
 
@@ -80,6 +84,12 @@ class User:
     def run(self, command: str, *arguments: object, expect: int = 0, **options: Any) -> Baoctl:
         """Run a command on the cluster, and check its exit code."""
         run: Baoctl = self.start(command, *arguments, **options).finish(expect)
+        return run
+
+    def run_printed(self, command: dict[str, Any], *more: object, expect: int = 0) -> Baoctl:
+        """Run a baoctl command from a next step, and check its exit code."""
+        self._ctx.say(f"  $ baoctl {' '.join(command['args'])}")
+        run: Baoctl = Baoctl(self._ctx, *command["args"], *more, kubeconfig=self.kubeconfig).finish(expect)
         return run
 
 

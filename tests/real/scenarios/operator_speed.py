@@ -19,7 +19,7 @@ from stack.operator import Operator
 from stack.scenarios_run import Context
 
 from .base import Baoctl, Scenario, Stage, check, entry, image_of
-from .operator_case import FROM, TO, Entry, User, check_version, is_upgrading, operated_cluster
+from .operator_case import FROM, TO, Entry, User, beside_other, check_version, is_upgrading, operated_cluster
 
 _LONGEST_SECONDS = 600
 # The client also writes before and after the upgrade, so that it sees late effects.
@@ -146,3 +146,4 @@ SCENARIOS = [
     )
     for strategy in ("rolling", "bluegreen")
 ]
+SCENARIOS += beside_other(Operator.MAIN, SCENARIOS, "operator-speed-rolling")

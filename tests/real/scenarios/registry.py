@@ -15,7 +15,7 @@ from . import (blue_disturbed, blue_green, broken, by_hand, ca_rotation, candida
                repair_ordinary, restore_in_place, restore_receiver, restore_staged,
                checked_input, safe_defaults, cures, history, doubts, egress, everyday, everyday_standalone, everyday_surroundings,
                gitops, gitops_namespace, gitops_operator, gitops_storage, released_rights, replacement, reverts, staying_up, trial_control, untested_changes, valid_changes,
-               operator_accepts, unattended, unattended_operator,
+               operator_accepts, operator_on_delete, unattended, unattended_operator,
                rights, rolling, seals, shapes, shown, snapshots, step_down_job, stored_token,
                support_bundle, taken_over, trial_faults, trial_healthy, unhealthy, write_gap)
 
@@ -53,5 +53,5 @@ def all_scenarios():
             *drills_diagnosis.SCENARIOS, *guided.SCENARIOS, *manual.SCENARIOS, *manual_gitops.SCENARIOS, *drills_network.SCENARIOS,
             *drills_service.SCENARIOS, *egress.SCENARIOS, *replacement.SCENARIOS, *staying_up.SCENARIOS,
             *trial_control.SCENARIOS, *untested_changes.SCENARIOS, *released_rights.SCENARIOS,
-            *operator_accepts.SCENARIOS,
+            *operator_accepts.SCENARIOS, *operator_on_delete.SCENARIOS,
             *pasted.SCENARIOS, *operator_paths.SCENARIOS, *operator_speed.SCENARIOS, *maintenance.SCENARIOS]

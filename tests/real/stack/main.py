@@ -247,10 +247,13 @@ def _all(scenarios, options, environment, nodes):
         for scenario in scenarios:
             # An operator would reconcile every cluster of its stack, so each gets stacks of its own.
             most = 1 if scenario.alone or options.bench else options.lanes
-            key = (most, directories.get(scenario.operator, ""), scenario.nodes or nodes)
+            wanted = (directories[it] for it in (scenario.first_operator, scenario.operator) if it in directories)
+            # The upgrade of an operator cannot be undone, so such a scenario shares no stack.
+            owner = scenario.name if scenario.first_operator else ""
+            key = (most, os.pathsep.join(wanted), scenario.nodes or nodes, owner)
             groups.setdefault(key, []).append(scenario.name)
         code = 0
-        for (most, directory, size), names in sorted(groups.items()):
+        for (most, directory, size, _), names in sorted(groups.items()):
             own = {**environment, workers.VARIABLE: str(size), operator.VARIABLE: directory}
             if code != 130:
                 code = _lanes(names, min(most, len(names)), plan, own) or code

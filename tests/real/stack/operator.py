@@ -95,7 +95,7 @@ def prepare(directories: Sequence[str]) -> None:
 
 
 def given() -> list[Build]:
-    """Return the operators of this run. Each stack gets at most one."""
+    """Return the operators of this run. A stack installs only the first that it gets."""
     return [_identify(Path(it)) for it in os.environ.get(VARIABLE, "").split(os.pathsep) if it]
 
 

@@ -124,6 +124,13 @@ pub(crate) fn operation_lock(preflight: &Preflight<'_>, cluster: &Cluster) -> Fi
         Some(lock) if lock.holder == preflight.run.holder() || lock.is_baoctl() => {
             Finding::pass(ID, format!("held by {}", lock.holder))
         }
+        Some(_)
+            if preflight.resuming
+                && !preflight.run.kind().holds_lock()
+                && cluster.is_locked_for_upgrade() =>
+        {
+            Finding::pass(ID, "the operator holds it for this upgrade")
+        }
         Some(lock) if lock.is_for_backup() && cluster.is_paused() => {
             Finding::pass(ID, "the paused operator has kept the lock of a backup")
         }

@@ -1,20 +1,19 @@
 //! Chooses the blue/green run: a new one, the unfinished one, or its rollback.
 
-use serde_json::json;
-
 use crate::{
     decide::{
-        diagnosis::{obstacles::obstacles, restore_path::Downgrade},
+        diagnosis::obstacles::obstacles,
         operator::{
+            promotion::{has_votes, is_promoting},
             roll_forward::reverse_rollback,
-            rollback::{retarget_to_original, rolling_rollback_record},
+            rollback::retarget_to_original,
+            unfinished::no_unfinished_run,
         },
         run_choice::{
             choice::RunChoice,
             goal::{ColourGoal, ColourOptions},
-            new_run::{Beginning, upgrade_subcommand},
-            refusal,
-            refusal::{Refusal, unfinished_run, wrong_strategy},
+            new_run::Beginning,
+            refusal::{Refusal, wrong_strategy},
         },
     },
     model::{
@@ -22,7 +21,6 @@ use crate::{
         blue_green::{
             blue_green_run::{BlueGreenRun, Until},
             revision::Revision,
-            status::BlueGreenPhase,
         },
         cluster::Cluster,
         fact::Fact,
@@ -32,7 +30,7 @@ use crate::{
 };
 
 /// Chooses the run for a blue/green goal. `stored` is the unfinished run, if there is one.
-pub(super) fn choose_run(
+pub(crate) fn choose_run(
     goal: &ColourGoal,
     stored: Option<&RunRecord>,
     beginning: &Beginning<'_>,
@@ -49,9 +47,6 @@ pub(super) fn choose_run(
                 image,
                 options,
             } => begin_run(version, image.as_deref(), *options, beginning),
-            ColourGoal::Rollback if beginning.cluster.lock().is_none() => Err(
-                refusal::nothing_to_roll_back(&beginning.cluster.reference, Downgrade::Denied),
-            ),
             _ => Err(no_unfinished_run(beginning.cluster)),
         };
     };
@@ -72,24 +67,7 @@ fn continue_run(
     let run = forward.as_ref().unwrap_or(run);
     let back = run.abandoned.is_some();
     let Some(colours) = &run.blue_green else {
-        return match goal {
-            ColourGoal::Rollback if run.is_restart() => Err(unfinished_run(run, reference)),
-            // Preflight refuses the rollback if the upgrade has passed its point of no return.
-            ColourGoal::Rollback if back => Ok(RunChoice::resumed(run.clone())),
-            ColourGoal::Rollback => Ok(RunChoice::resumed(rolling_rollback_record(
-                run,
-                None,
-                beginning.cluster,
-            ))),
-            ColourGoal::Abort if !run.is_restart() => {
-                let why = "abort applies to blue/green upgrades only, and the unfinished upgrade \
-                           is a rolling one";
-                Err(Refusal::new(why)
-                    .run("To roll it back", beginning.command("upgrade rollback"))
-                    .run("To finish it", beginning.command("resume")))
-            }
-            _ => Err(wrong_strategy(run, reference)),
-        };
+        return Err(wrong_strategy(run, reference));
     };
     let with = |until: Until, options: Option<ColourOptions>| {
         let mut changed = run.clone();
@@ -157,32 +135,6 @@ fn continue_run(
     }
 }
 
-/// The refusal for a cluster without a run record. A run that was killed before writing its record
-/// may have left the operation lock behind.
-pub(super) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
-    let error = Refusal::new("this cluster has no unfinished upgrade");
-    let reference = &cluster.reference;
-    let start = Command::baoctl(upgrade_subcommand(cluster), reference).words("--to VERSION");
-    let lock = cluster.lock();
-    let Some(lock) = lock.filter(|lock| lock.is_baoctl()) else {
-        return error.run("To start one", start);
-    };
-    let release = Command::kubectl(&reference.namespace, "patch openbaocluster")
-        .arg(&reference.name)
-        .words("--subresource status")
-        .merge_patch(&json!({ "status": { "operationLock": null } }));
-    let holder = &lock.holder;
-    error
-        .run(
-            format!(
-                "{holder} holds the operation lock, but recorded no run. If that process has \
-                 exited, start again"
-            ),
-            start,
-        )
-        .run("Or release the lock", release)
-}
-
 /// Whether the removal of blue has begun.
 fn is_removing_blue(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
     let status = beginning.cluster.blue_green();
@@ -208,36 +160,6 @@ fn refuse_stop_after_promotion(
         }
         refusal.run("To roll back", beginning.command("upgrade rollback"))
     })
-}
-
-/// Whether the stored phase shows that green's promotion has started.
-pub(super) fn is_promoting(beginning: &Beginning<'_>) -> bool {
-    let status = beginning.cluster.blue_green();
-    let phase = status.and_then(|status| status.phase.as_ref());
-    phase.is_some_and(|phase| {
-        !matches!(
-            phase,
-            BlueGreenPhase::Idle
-                | BlueGreenPhase::DeployingGreen
-                | BlueGreenPhase::JoiningMesh
-                | BlueGreenPhase::Syncing
-        )
-    })
-}
-
-/// Whether green may have a voter: the Raft configuration shows one, or promotion has started. If
-/// the configuration is unknown, the phase alone decides.
-pub(crate) fn has_votes(beginning: &Beginning<'_>, colours: &BlueGreenRun) -> bool {
-    let begun = is_promoting(beginning);
-    let prefix = format!(
-        "{}-",
-        colours.green.statefulset(&beginning.cluster.reference.name)
-    );
-    let votes = match &beginning.observed.membership {
-        Fact::Known(membership) => membership.voters().any(|peer| peer.id.starts_with(&prefix)),
-        Fact::Unknown(_) => begun,
-    };
-    votes || begun
 }
 
 fn begin_run(
@@ -328,7 +250,7 @@ mod tests {
     use super::*;
     use crate::{
         decide::{example::Example, example_parts::blue_green_run},
-        model::blue_green::status::BlueGreenStatus,
+        model::blue_green::status::{BlueGreenPhase, BlueGreenStatus},
     };
 
     #[test]

@@ -5,8 +5,8 @@ use super::{hand_over, rollout_hold, safe_to_unpause};
 use crate::{
     decide::{
         Decision,
-        facts::control::{paused_before, record_removed, stored_run},
-        operator::{idle::find_activity, pinned_target::describe_lock_holder},
+        facts::control::{record_removed, stored_run},
+        operator::{control, idle::find_activity, pinned_target::describe_lock_holder},
         world::{World, is_at_rest},
     },
     model::{
@@ -18,7 +18,6 @@ use crate::{
             action::{Action, Hold},
             halt::{Halt, HaltReason},
             intent::DriverChange,
-            record::RunRecord,
         },
     },
 };
@@ -71,16 +70,7 @@ pub(crate) fn lock_and_pause(world: &World<'_>, cluster: &Cluster) -> Option<Dec
     if world.history.begun {
         return handle_unpause(world, paused);
     }
-    let asked_to_pause = cluster.pause_requested.is_some();
-    if !paused || asked_to_pause || stored != Some(run) {
-        return Some(Decision::Act(Action::Begin {
-            record: Box::new(RunRecord {
-                paused_before: paused_before(cluster),
-                ..run.clone()
-            }),
-        }));
-    }
-    None
+    control::begin(run, cluster)
 }
 
 /// Handles an operator that another user or controller unpaused during the run. Keeps Kubernetes
@@ -91,15 +81,7 @@ fn handle_unpause(world: &World<'_>, paused: bool) -> Option<Decision> {
     if let Some(hold) = safe_to_unpause::hold_before_leaving(world) {
         return Some(Decision::Act(hold));
     }
-    if !paused {
-        return Some(Decision::Act(Action::Begin {
-            record: Box::new(world.run.clone()),
-        }));
-    }
-    let who = unpaused
-        .by
-        .as_deref()
-        .unwrap_or("another user or controller");
+
     let set = world.observed.workload(Pool::Voters);
     let holds = match set.map(|set| set.strategy) {
         Some(UpdateStrategy::RollingUpdate { partition, .. }) if partition > 0 => {
@@ -109,10 +91,7 @@ fn handle_unpause(world: &World<'_>, paused: bool) -> Option<Decision> {
         }
         _ => String::new(),
     };
-    Some(Decision::Halt(Halt::new(
-        HaltReason::Unpaused,
-        format!("{who} unpaused the operator during the run; baoctl paused it again{holds}"),
-    )))
+    Some(control::pause_and_halt(world.run, paused, unpaused, &holds))
 }
 
 fn lock(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {

@@ -1,10 +1,13 @@
 //! Publishes a rolling upgrade's progress by writing it to the OpenBaoCluster's `status.upgrade`,
 //! where the operator and users read it.
 
+use std::collections::BTreeSet;
+
 use crate::{
     decide::{
         Decision,
-        facts::{leadership, limits::RECHECK_ENTRY, target_reached::is_completed, versions::is},
+        facts::{leadership, target_reached::is_completed, versions::is},
+        operator::shown_phase::{find_writable_cluster, is_urgent},
         safety::gates,
         waiting::requeue,
         world::World,
@@ -12,15 +15,13 @@ use crate::{
     model::{
         cluster::Cluster,
         kubernetes::workload::{Pod, Workload},
-        names::Pool,
+        names::{PodName, Pool},
         operator::status::upgrade_status,
         run::{
             action::Action,
             blocker::Blocker,
-            record::RunRecord,
             run_kind::{PartitionRun, RunKind},
         },
-        version::Version,
     },
 };
 
@@ -63,20 +64,6 @@ pub(crate) fn awaits_publication(world: &World<'_>, ordinal: u32) -> bool {
         })
 }
 
-/// Whether a write would delay the replacement of a pod, or prolong the time without a leader.
-pub(super) fn is_urgent(decision: &Decision, world: &World<'_>) -> bool {
-    match decision {
-        Decision::Act(_) => true,
-        Decision::Wait { blockers } => {
-            world.history.pending_step_down().is_some()
-                || blockers
-                    .iter()
-                    .any(|blocker| passes_at_once(blocker, world))
-        }
-        Decision::Halt(_) | Decision::Reached(_) | Decision::Done => false,
-    }
-}
-
 /// Whether publishing would mark a completed pod as incomplete only because it is being recreated,
 /// which takes tens of milliseconds.
 fn takes_back_for_a_moment(publish: &Decision, wait: &Decision, world: &World<'_>) -> bool {
@@ -92,17 +79,6 @@ fn takes_back_for_a_moment(publish: &Decision, wait: &Decision, world: &World<'_
             && world.history.waited(blocker, world.now) < requeue::SOON
     };
     takes_back && blockers.iter().any(is_new)
-}
-
-/// Whether a blocker is likely to be gone by the next observation.
-fn passes_at_once(blocker: &Blocker, world: &World<'_>) -> bool {
-    match blocker {
-        Blocker::NotObserved { .. } | Blocker::NotAsked { .. } => true,
-        // The budget's controller counts a newly Ready pod within tens of milliseconds.
-        Blocker::BudgetExhausted => world.history.waited(blocker, world.now) < requeue::SOON,
-        Blocker::NotCaughtUp { .. } => requeue::after_one(blocker, world) <= RECHECK_ENTRY,
-        _ => false,
-    }
 }
 
 /// Updates `status.upgrade` to match the observed progress. A process writes each value only once,
@@ -143,17 +119,6 @@ pub(crate) fn publish(world: &World<'_>, cluster: &Cluster) -> Option<Decision> 
         current_partition: wanted.0,
         completed_pods: wanted.1,
     }))
-}
-
-/// Whether admission would deny the run's target in `spec.version`, because `status.upgrade`
-/// shows progress towards a later version (`docs/facts/operator.md` P48).
-pub(crate) fn blocks_target(run: &RunRecord, cluster: &Cluster) -> bool {
-    upgrade_status(cluster).is_some_and(|upgrade| {
-        let has_progress =
-            upgrade.current_partition < cluster.spec.replicas || !upgrade.completed_pods.is_empty();
-        let version = upgrade.target_version.parse::<Version>();
-        has_progress && version.is_ok_and(|version| version > run.target.version)
-    })
 }
 
 fn has_same_ordinals(a: &[u32], b: &[u32]) -> bool {
@@ -204,4 +169,27 @@ pub fn progress(world: &World<'_>) -> Option<(u32, Vec<u32>)> {
 fn is_in_step(pod: &Pod, voters: &Workload, world: &World<'_>) -> bool {
     voters.replicas <= 1
         || gates::step_trouble(pod, world.observed, world.history, world.now).is_none()
+}
+
+/// The write that a stopping run still owes for the pods that are `done`.
+pub(crate) fn publish_last_progress(world: &World<'_>, done: &BTreeSet<PodName>) -> Option<Action> {
+    world.history.published.as_ref()?;
+    let cluster = find_writable_cluster(world)?;
+    let stored = &upgrade_status(cluster)?.completed_pods;
+    let voters = world.observed.voters.known()?;
+    let added = voters
+        .pods
+        .iter()
+        .rev()
+        .filter(|it| done.contains(&it.pod.name) && !stored.contains(&it.ordinal));
+    let completed_pods: Vec<u32> = stored
+        .iter()
+        .copied()
+        .chain(added.map(|it| it.ordinal))
+        .collect();
+    let pending = (0..voters.replicas).rfind(|it| !completed_pods.contains(it));
+    (completed_pods != *stored).then(|| Action::Publish {
+        current_partition: pending.map_or(0, |it| it + 1),
+        completed_pods,
+    })
 }

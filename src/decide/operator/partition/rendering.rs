@@ -9,12 +9,14 @@
 //! cluster, so no pod is replaced if baoctl crashes. From 0.6.3, the operator turns the partition
 //! into `OnDelete`, so a pod that is deleted meanwhile gets the new template.
 
-use std::fmt;
-
 use crate::{
     decide::{
         Decision,
-        operator::{reconciliation::last_error, template_waiver, template_waiver::CHECK},
+        operator::{
+            template::{Reason, pause_again, pools, wait_for_operator},
+            template_waiver,
+            template_waiver::CHECK,
+        },
         world::World,
     },
     model::{
@@ -39,24 +41,6 @@ use crate::{
 
 /// The maximum number of times that one process unpauses the operator.
 const ATTEMPTS: u32 = 3;
-
-/// Why setting the image is not enough.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reason {
-    Verification,
-    Configuration,
-    HandOver,
-}
-
-impl fmt::Display for Reason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Verification => "verifies the image and pins its digest",
-            Self::Configuration => "changes the listener configuration for this version",
-            Self::HandOver => "continues an upgrade only with its own template",
-        })
-    }
-}
 
 /// Why the operator has to render the template. Returns `None` if that is unnecessary, impossible
 /// or already done. Does not consider whether the user waived the check.
@@ -163,12 +147,6 @@ pub(crate) fn has_image(run: &RunRecord, observed: &Observation) -> bool {
     pools(observed).all(|(_, workload)| run.target.is_image(workload.image.as_deref()))
 }
 
-fn pools(observed: &Observation) -> impl Iterator<Item = (Pool, &Workload)> {
-    let pools = [Pool::ReadReplicas, Pool::Voters].into_iter();
-    let pools = pools.filter_map(|pool| Some((pool, observed.workload(pool)?)));
-    pools.filter(|(_, workload)| workload.replicas > 0)
-}
-
 fn is_partitioned(workload: &Workload) -> bool {
     matches!(workload.strategy, UpdateStrategy::RollingUpdate { partition, .. }
         if partition >= workload.replicas)
@@ -242,19 +220,4 @@ pub(crate) fn await_template(world: &World<'_>, cluster: &Cluster) -> Option<Dec
         return Some(Decision::Act(Action::Record { record }));
     }
     Some(Decision::Act(pause))
-}
-
-/// The action that pauses the operator, if this process has it unpaused.
-pub(crate) fn pause_again(world: &World<'_>) -> Option<Action> {
-    let cluster = world.observed.cluster.known()?;
-    let is_unpaused = world.history.rendering.is_open() && !cluster.is_paused();
-    is_unpaused.then(|| Action::Begin {
-        record: Box::new(world.run.clone()),
-    })
-}
-
-fn wait_for_operator(cluster: &Cluster) -> Decision {
-    Decision::wait(Blocker::AwaitingTemplate {
-        error: last_error(cluster).map(ToString::to_string),
-    })
 }

@@ -1,12 +1,9 @@
 //! Determines which pods would be replaced if the operator were unpaused, and the *hold* (a
 //! partition or `OnDelete`) that prevents it.
 
-use super::{
-    rendering,
-    rollout_hold::{choose_hold, is_on_delete_at_rest, not_on_target},
-};
+use super::rollout_hold::{choose_hold, is_on_delete_at_rest, not_on_target};
 use crate::{
-    decide::{facts::versions::is, world::World},
+    decide::{facts::versions::is, operator::template::pause_again, world::World},
     model::{
         cluster::Cluster,
         fact::Fact,
@@ -32,7 +29,7 @@ use crate::{
 #[must_use]
 pub fn hold_before_leaving(world: &World<'_>) -> Option<Action> {
     let cluster = world.observed.cluster.known()?;
-    if let (Some(pause), Fact::Known(Some(_))) = (rendering::pause_again(world), &cluster.run) {
+    if let (Some(pause), Fact::Known(Some(_))) = (pause_again(world), &cluster.run) {
         return Some(pause);
     }
     let declared = is(&cluster.spec.version, &world.run.target.version);

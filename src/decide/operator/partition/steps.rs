@@ -14,10 +14,10 @@ use crate::{
             target_reached::{asks_for_target, is_completed},
         },
         operator::{
+            control, declaration,
             partition::{
                 cr_only,
                 operation_lock::{lock_and_pause, wait_for_idle_operator},
-                published_progress,
             },
             pinned_target::halt_if_changed,
         },
@@ -35,7 +35,6 @@ use crate::{
         names::Pool,
         run::{
             action::Action,
-            halt::{Halt, HaltReason},
             intent::{DriverChange, Order},
         },
     },
@@ -122,10 +121,7 @@ fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
         if let Some(decision) = statefulset_step::hold(world) {
             return Some(decision);
         }
-        if published_progress::blocks_target(run, cluster) {
-            return Some(Decision::Act(Action::ResetProgress));
-        }
-        return Some(Decision::Act(Action::declare(run)));
+        return Some(Decision::Act(declaration::next_write(run, cluster)));
     }
     // Publish the run in the OpenBaoCluster's status before any pod is changed.
     if world.history.published.is_none() {
@@ -136,11 +132,8 @@ fn prepare(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
 
 /// Takes control of the cluster from the operator, then applies the [`common::guard`] checks.
 pub(crate) fn take_control_and_guard(world: &World<'_>, cluster: &Cluster) -> Option<Decision> {
-    if cluster.is_deleting() || cluster.uid != world.run.target.cluster_uid {
-        return Some(Decision::Halt(Halt::new(
-            HaltReason::ClusterGone,
-            "the OpenBaoCluster is being deleted, or was replaced by another with the same name",
-        )));
+    if let Some(halt) = control::halt_if_gone(world.run, cluster) {
+        return Some(halt);
     }
     let changed = || halt_if_changed(world, cluster).map(Decision::Halt);
     // Write nothing if the target changed while the command waited for confirmation.

@@ -10,7 +10,7 @@ use k8s_openapi::api::{
 use kube::{ResourceExt, core::DynamicObject};
 use serde_json::{Value, json};
 
-use super::{public_service, status_field_owners::Plane};
+use super::public_service;
 use crate::{
     k8s::{
         adapter::Kube,
@@ -19,7 +19,7 @@ use crate::{
             wire::{self, Patch},
         },
         names::{self, core_path, is_name, statefulset_path},
-        operator::{blue_green, locked_objects::LockedObject},
+        operator::{blue_green, locked_objects::LockedObject, status_field_owners::Plane},
         workload::{
             config_files::CONFIG,
             statefulsets::{self, belongs},

@@ -142,7 +142,7 @@ fn a_later_minor_version_of_the_operator_is_a_doubt() {
     on_a_thread(|| {
         let mut cluster = patch_release();
         cluster.edit_spec(&json!({ "paused": true }));
-        let init = json!([{ "name": "init", "image": "mirror/openbao-init:0.8.0" }]);
+        let init = json!([{ "name": "init", "image": "mirror/openbao-init:0.9.0" }]);
         let template = json!({ "spec": { "template": { "spec": { "initContainers": init } } } });
         cluster.patch((Kind::StatefulSet, "prod"), template, "openbao-operator");
         cluster.ends(UPGRADE, REFUSED);

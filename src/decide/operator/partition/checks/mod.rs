@@ -3,6 +3,4 @@
 pub(crate) mod blue_green;
 pub(crate) mod green_services;
 pub(crate) mod job_images;
-pub(crate) mod refused_template;
-pub(crate) mod rollout;
 pub(crate) mod template;

@@ -3,10 +3,12 @@
 
 use crate::{
     decide::{
-        operator::partition::{
-            blue_green::{allow_labels, configure_replicas, must_retain},
-            published_progress::blocks_target,
-            rendering,
+        operator::{
+            declaration,
+            partition::{
+                blue_green::{allow_labels, configure_replicas, must_retain},
+                rendering,
+            },
         },
         planning::planned_writes::{evict_voter, release, set_image},
     },
@@ -24,7 +26,6 @@ use crate::{
             intent::DriverChange,
             record::RunRecord,
         },
-        version::Version,
     },
 };
 
@@ -49,7 +50,12 @@ pub(crate) fn list(run: &RunRecord, observed: &Observation) -> Vec<Action> {
         current_partition: run.target.replicas,
         completed_pods: Vec::new(),
     };
-    let mut writes = vec![lock, begin, declaration(run, observed), publish];
+    let mut writes = vec![
+        lock,
+        begin,
+        declaration::choose_dry_run(run, observed),
+        publish,
+    ];
     if !run.cr_only {
         for pool in [Pool::ReadReplicas, Pool::Voters] {
             writes.extend(of_pool(run, observed, pool));
@@ -57,30 +63,6 @@ pub(crate) fn list(run: &RunRecord, observed: &Observation) -> Vec<Action> {
     }
     writes.push(Action::Complete);
     writes
-}
-
-/// The write to dry-run for setting the target in the spec.
-///
-/// Sometimes admission accepts that write only after `ResetProgress` has reset `status.upgrade`. A
-/// dry run does not store the reset, so the spec write would be denied although the real run would
-/// succeed. In that case, this returns the reset instead.
-///
-/// If the target is below `status.currentVersion`, no reset helps. This then returns the spec
-/// write, so that preflight reports the denial.
-fn declaration(run: &RunRecord, observed: &Observation) -> Action {
-    let is_admitted_after_reset = |cluster: &Cluster| {
-        let current = cluster.current_version.as_deref();
-        let current = current.and_then(|text| text.parse::<Version>().ok());
-        blocks_target(run, cluster) && current.is_none_or(|it| it <= run.target.version)
-    };
-    if observed
-        .cluster
-        .known()
-        .is_some_and(is_admitted_after_reset)
-    {
-        return Action::ResetProgress;
-    }
-    Action::declare(run)
 }
 
 /// The writes that replace the pods of one StatefulSet.

@@ -4,7 +4,7 @@
 
 use crate::{
     decide::{
-        operator::{partition::rendering::Reason, template_waiver::CHECK},
+        operator::{template::Reason, template_waiver::CHECK},
         preflight::Preflight,
         run_choice::swap_tag,
         safety::irreversible,
@@ -61,8 +61,7 @@ pub(crate) fn finding(preflight: &Preflight<'_>, cluster: &Cluster, reason: Reas
     }
     if is_split && reason == Reason::Configuration {
         steps.push(NextStep::run(
-            "To upgrade in one run instead, after which the operator restarts every pod again \
-             without a step-down",
+            "To upgrade in one run instead, after which the operator restarts every pod again",
             UpgradeLine::to_start(&add_waiver(run.clone(), CHECK), reference),
         ));
     }

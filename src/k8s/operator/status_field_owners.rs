@@ -20,6 +20,8 @@ pub(crate) enum Plane {
     Lock,
     /// The fields for users: phase, version and conditions.
     Status,
+    /// The same without the version, if another controller writes that.
+    Conditions,
 }
 
 /// The conditions that an upgrade changes.
@@ -47,7 +49,7 @@ impl Plane {
         match self {
             Self::AdminOps => OperatorProfile::ADMIN_OPS_MANAGER,
             Self::Lock => OperatorProfile::LOCK_MANAGER,
-            Self::Status => OperatorProfile::STATUS_MANAGER,
+            Self::Status | Self::Conditions => OperatorProfile::STATUS_MANAGER,
         }
     }
 
@@ -57,6 +59,7 @@ impl Plane {
             Self::AdminOps => &["upgrade", "blueGreen", "adminOps"],
             Self::Lock => &["operationLock"],
             Self::Status => &["phase", "currentVersion"],
+            Self::Conditions => &["phase"],
         }
     }
 
@@ -83,7 +86,7 @@ impl Plane {
                 plane.insert((*field).to_owned(), value);
             }
         }
-        if self == Self::Status {
+        if matches!(self, Self::Status | Self::Conditions) {
             add_conditions(&mut plane, status);
         }
         self.completed(plane)

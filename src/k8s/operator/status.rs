@@ -179,6 +179,11 @@ pub(crate) fn set_idle(
         .filter(|spec| spec.parse::<Version>().ok() == version.parse::<Version>().ok())
         .unwrap_or(version);
     plane.insert("currentVersion".to_owned(), json!(spelled));
+    show_idle(object, plane, now);
+}
+
+/// Sets only the phase and the conditions of an idle cluster.
+pub(crate) fn show_idle(object: &DynamicObject, plane: &mut Map<String, Value>, now: Timestamp) {
     plane.insert("phase".to_owned(), json!("Running"));
     let idle = "No upgrade is currently in progress";
     condition(object, plane, ["Upgrading", "False", "Idle", idle], now);

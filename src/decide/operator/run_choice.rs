@@ -1,12 +1,14 @@
-//! Chooses the run under an operator with the partition protocol.
+//! Chooses the run under an operator.
 
-use super::{blue_green_run, take_over, unfinished};
+use super::{take_over, unfinished};
 use crate::{
     decide::{
-        diagnosis::another_target,
+        diagnosis::{another_target, restore_path::Downgrade},
         operator::rolling_run,
+        platform,
         run_choice::{
-            Beginning, ColourGoal, Goal, Refusal, RunChoice, declared, restart, target_image,
+            Beginning, ColourGoal, Goal, Refusal, RunChoice, declared, refusal, restart,
+            target_image,
         },
     },
     model::{
@@ -55,7 +57,17 @@ fn apply_goal(
         &target_image::with_vendor_suffix(goal, beginning.cluster),
         stored,
     ) {
-        (Goal::Colours(goal), _) => blue_green_run::choose_run(goal, stored, beginning)?,
+        (Goal::Colours(goal @ (ColourGoal::Rollback | ColourGoal::Abort)), Some(run))
+            if run.blue_green.is_none() =>
+        {
+            rolling_run::undo(goal, run, beginning)?
+        }
+        (Goal::Colours(ColourGoal::Rollback), None) if beginning.cluster.lock().is_none() => {
+            return Err(refusal::nothing_to_roll_back(reference, Downgrade::Denied));
+        }
+        (Goal::Colours(goal), _) => {
+            platform::run_choice::choose_blue_green(goal, stored, beginning)?
+        }
         (
             Goal::To {
                 version: None,

@@ -1,6 +1,6 @@
 //! Why a run or the operator's own upgrade makes no progress, and which commands finish or undo it.
 
-use super::{blue_green_run::has_votes, take_over};
+use super::{promotion::has_votes, take_over};
 use crate::{
     decide::{
         diagnosis::another_target,
@@ -123,7 +123,7 @@ pub(crate) fn commands(run: &RunRecord, beginning: &Beginning<'_>) -> Vec<NextSt
         cluster, observed, ..
     } = *beginning;
     let forward = |subcommand| beginning.command(subcommand).words(run.verify_flag());
-    if run.kind().only_evicts() {
+    if run.is_restart() {
         return continue_evictions(run, beginning);
     }
     let resume = continuation(run, beginning);

@@ -43,10 +43,15 @@ impl<C: Clock + 'static> Kube<C> {
         mode: WriteMode,
         change: impl Fn(&DynamicObject, &mut Map<String, Value>),
     ) -> Result<PhaseWrite, PortError> {
+        let owner = if self.profile_of(&object).has_version_beside_conditions() {
+            Plane::Status
+        } else {
+            Plane::Conditions
+        };
         for _ in 0..TRIES {
-            let mut plane = Plane::Status.read(&object);
+            let mut plane = owner.read(&object);
             change(&object, &mut plane);
-            match self.apply(&object, Plane::Status, plane, mode).await {
+            match self.apply(&object, owner, plane, mode).await {
                 Ok(_) => return Ok(PhaseWrite::Stored),
                 Err(PortError::Conflict { .. }) => {}
                 Err(error) => return Err(error),
@@ -77,7 +82,7 @@ impl<C: Clock + 'static> Kube<C> {
         let wanted = Value::Object(fields);
         let mut object = Rc::clone(object);
         if let Some(nulls) = status::removals(&wanted, &Value::Object(plane.read(&object))) {
-            object = self.remove(&object, &nulls, mode).await?;
+            object = self.patch_status(&object, &nulls, mode).await?;
             if mode == WriteMode::DryRun {
                 // A dry run did not remove the fields, so the apply cannot be tested.
                 return Ok(object);
@@ -113,7 +118,7 @@ impl<C: Clock + 'static> Kube<C> {
         mode: WriteMode,
     ) -> Result<(), PortError> {
         let Some(nulls) = nulls else { return Ok(()) };
-        let object = self.remove(object, &nulls, mode).await?;
+        let object = self.patch_status(object, &nulls, mode).await?;
         if nulls.get("adminOps").is_some() && mode == WriteMode::Real {
             // With `lastError` removed, the operator's controller would own nothing in `adminOps`,
             // so apply that controller's fields again.
@@ -123,17 +128,17 @@ impl<C: Clock + 'static> Kube<C> {
         Ok(())
     }
 
-    /// Removes status fields with a merge patch of nulls. This works whichever managers own the
-    /// fields, and adds no new owner. A dry run returns the object unchanged.
-    pub(crate) async fn remove(
+    /// Sends a merge patch of the status. Its nulls remove fields whichever managers own them, and add no
+    /// new owner. A dry run returns the object unchanged.
+    pub(crate) async fn patch_status(
         &self,
         object: &Rc<DynamicObject>,
-        nulls: &Value,
+        fields: &Value,
         mode: WriteMode,
     ) -> Result<Rc<DynamicObject>, PortError> {
         let body = json!({
             "metadata": { "resourceVersion": version_of(object) },
-            "status": nulls,
+            "status": fields,
         });
         let path = self.status_path();
         let stored: DynamicObject =

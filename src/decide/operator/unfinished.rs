@@ -1,16 +1,23 @@
 //! Chooses what `baoctl resume` acts on: a baoctl run, an upgrade that the operator started, or a
 //! pause.
 
-use super::{blue_green_run, cr_only, hand_over, take_over};
+use serde_json::json;
+
+use super::take_over;
 use crate::{
     decide::{
-        facts::control::is_under_way,
+        platform,
         run_choice::{
-            choice::RunChoice, declared, declared::Stage, new_run::Beginning, pause::pause_to_end,
+            choice::RunChoice,
+            declared,
+            declared::Stage,
+            new_run::{Beginning, upgrade_subcommand},
+            pause::pause_to_end,
             refusal::Refusal,
         },
     },
     model::{
+        advice::command::Command,
         cluster::Cluster,
         fact::Fact,
         operation_lock::OperationLock,
@@ -30,23 +37,8 @@ pub(super) fn choose_run(
         let mut run = run.clone();
         // `--take-over` without `--cr-only` clears the stored run's `--cr-only` restriction.
         run.cr_only &= driver_change != DriverChange::FromOperator;
-        let asked = driver_change == DriverChange::FromOperatorLater;
         let is_recorded = cluster.run != Fact::Known(None);
-        let refused = match driver_change {
-            _ if asked && run.kind().changes_membership() => {
-                Some("--cr-only applies to rolling upgrades only")
-            }
-            DriverChange::ToOperator => hand_over::find_obstacle(&run, cluster)
-                .or_else(|| hand_over::find_obstacle_in_pods(&run, beginning.observed)),
-            _ if asked && !run.cr_only => Some(
-                "this upgrade has already written to the StatefulSets; --cr-only applies only to \
-                 the operator's own upgrade",
-            ),
-            _ if run.cr_only && !is_under_way(&run, cluster) => {
-                cr_only::find_obstacle(cluster, beginning.observed)
-            }
-            _ => None,
-        };
+        let refused = platform::run_choice::find_driver_obstacle(&run, driver_change, beginning);
         let Some(why) = refused else {
             return Ok(RunChoice::resumed(run));
         };
@@ -67,7 +59,7 @@ pub(super) fn choose_run(
         )),
         None if is_started => Err(take_over::refuse_without_flag(beginning, "resume")),
         // A run was killed after taking the lock, but before writing its record.
-        None if is_locked_by_baoctl(cluster) => Err(blue_green_run::no_unfinished_run(cluster)),
+        None if is_locked_by_baoctl(cluster) => Err(no_unfinished_run(cluster)),
         None => Ok(RunChoice::nothing_to_resume()),
     }
 }
@@ -75,4 +67,30 @@ pub(super) fn choose_run(
 fn is_locked_by_baoctl(cluster: &Cluster) -> bool {
     let lock = cluster.lock();
     lock.is_some_and(OperationLock::is_baoctl)
+}
+
+/// The refusal for a cluster without a run record. A run that was killed before writing its record
+/// may have left the operation lock behind.
+pub(crate) fn no_unfinished_run(cluster: &Cluster) -> Refusal {
+    let error = Refusal::new("this cluster has no unfinished upgrade");
+    let reference = &cluster.reference;
+    let start = Command::baoctl(upgrade_subcommand(cluster), reference).words("--to VERSION");
+    let lock = cluster.lock();
+    let Some(lock) = lock.filter(|lock| lock.is_baoctl()) else {
+        return error.run("To start one", start);
+    };
+    let release = Command::kubectl(&reference.namespace, "patch openbaocluster")
+        .arg(&reference.name)
+        .words("--subresource status")
+        .merge_patch(&json!({ "status": { "operationLock": null } }));
+    let holder = &lock.holder;
+    error
+        .run(
+            format!(
+                "{holder} holds the operation lock, but recorded no run. If that process has \
+                 exited, start again"
+            ),
+            start,
+        )
+        .run("Or release the lock", release)
 }

@@ -1,5 +1,5 @@
-//! Creates and deletes the ServiceAccount with which an upgrade logs in to OpenBao. The operator
-//! creates it only for its own upgrades.
+//! Creates and deletes the ServiceAccount with which an upgrade logs in to OpenBao. Operators up to 0.7
+//! create it only for their own upgrades, and later ones never do.
 
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::ResourceExt as _;
@@ -20,8 +20,7 @@ impl<C: Clock + 'static> Kube<C> {
         let name = names::upgrade_account(&self.reference);
         let what = format!("serviceaccount {name}");
         let path = core_path(&self.reference.namespace, "serviceaccounts", &name);
-        let may_create =
-            self.may_create_account.get() && self.operator_profile().creates_upgrade_login();
+        let may_create = self.may_create_account.get();
         match wire::get::<ServiceAccount>(&self.own, &what, &path).await {
             Ok(None) if !may_create => return Err(PortError::NotFound(what)),
             Ok(None) => {}
@@ -53,7 +52,9 @@ impl<C: Clock + 'static> Kube<C> {
         let profile = self.operator_profile();
         let marks = profile.marks_owned_objects();
         let mut body = self.upgrade_account(name);
-        if let Some(cluster) = self.last_read()
+        if !profile.creates_upgrade_login() {
+            body["metadata"]["labels"] = json!({ "app.kubernetes.io/managed-by": wire::MANAGER });
+        } else if let Some(cluster) = self.last_read()
             && marks
         {
             body["metadata"]["annotations"][OWNER_UID] = json!(cluster.uid);
