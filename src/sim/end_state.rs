@@ -8,13 +8,14 @@ use super::{
 };
 
 /// Timestamps and counters, which differ even between equivalent runs.
-const TIMES: [&str; 6] = [
+const TIMES: [&str; 7] = [
     "time",
     "lastTransitionTime",
     "lastUpdateTime",
     "resourceVersion",
     "generation",
     "observedGeneration",
+    "openbao.org/cluster-generation",
 ];
 
 impl World {

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use crate::model::{check::waiver::Waiver, version::Version};
-
 use super::{
     commits::Part,
     crash::Side,
@@ -12,6 +10,7 @@ use super::{
     rng::SimRng,
     scenario::{OperatorState, Planned, Scenario, When},
 };
+use crate::model::{check::waiver::Waiver, version::Version};
 
 /// How many random faults to generate.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -108,7 +107,15 @@ pub fn any_cluster(scenario: &Scenario, rng: &mut SimRng) -> Scenario {
         let generations = [OperatorState::V0_6, OperatorState::V0_7];
         let mut rng = SimRng::seeded(rng.number() ^ GENERATION_STREAM);
         if let Some(operator) = generations.get(pick(&mut rng, 4)) {
-            drawn.cluster.operator = *operator;
+            // Half of the later generation's seeds get 0.8, which has no blue/green upgrades.
+            let is_newest = *operator == OperatorState::V0_7
+                && !scenario.cluster.is_blue_green()
+                && rng.permille(500);
+            drawn.cluster.operator = if is_newest {
+                OperatorState::V0_8
+            } else {
+                *operator
+            };
         }
     }
     drawn
@@ -303,6 +310,7 @@ mod tests {
             OperatorState::Before0_4,
             OperatorState::V0_6,
             OperatorState::V0_7,
+            OperatorState::V0_8,
         ] {
             assert!(
                 (0..40).any(|seed| operator(seed) == expected),

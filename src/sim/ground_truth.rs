@@ -5,15 +5,14 @@ use std::time::Duration;
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::model::image;
-
 use super::{
     kubernetes::{Key, Kind},
-    oracle::{Left, SetSeen, Traffic, Verdict},
+    oracle::{Left, SetSeen, Traffic, Verdict, WriteEffect},
     scenario::Scenario,
     schedule::Schedule,
     world::World,
 };
+use crate::model::image;
 
 /// The version in an image's tag, whether a digest pins it or not.
 pub(super) fn tag(image: &str) -> String {
@@ -127,10 +126,20 @@ impl World {
         for (pod, _) in &released {
             self.oracle.operator_released(pod);
         }
-        for (pod, uid) in self.kubernetes.take_unheld().into_iter().chain(released) {
-            if self.recorded().is_some() {
-                let view = self.view();
-                let now = self.now();
+        let unheld = self.kubernetes.take_unheld();
+        let readers = format!("{}-read-", self.cluster);
+        let unheld = unheld
+            .into_iter()
+            .map(|it| (it.0.starts_with(&readers), it));
+        for (is_operators, (pod, uid)) in unheld.chain(released.into_iter().map(|it| (true, it))) {
+            if self.recorded().is_none() {
+                continue;
+            }
+            let (view, now) = (self.view(), self.now());
+            if is_operators && self.operator.deletes_voters() {
+                self.oracle
+                    .deleted_by_operator(&WriteEffect::Release { pod, uid }, &view, now);
+            } else {
                 self.oracle.taken(&pod, &uid, &view, now);
             }
         }

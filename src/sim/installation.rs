@@ -41,6 +41,7 @@ impl Shape {
             OperatorState::Since0_4 => Generation::Since0_4,
             OperatorState::V0_6 => Generation::V0_6,
             OperatorState::V0_7 => Generation::V0_7,
+            OperatorState::V0_8 => Generation::V0_8,
         }
     }
 

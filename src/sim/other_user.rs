@@ -15,7 +15,7 @@ use crate::model::run::pause::PauseRequest;
 pub(super) const OTHER_USER: &str = "somebody";
 
 impl World {
-    pub(super) fn edit(&mut self, kind: Kind, change: Value) {
+    pub(crate) fn edit(&mut self, kind: Kind, change: Value) {
         self.edit_as(OTHER_USER, kind, change);
     }
 

@@ -211,6 +211,9 @@ pub enum OperatorState {
     /// Operator 0.7 is running.
     #[serde(rename = "0.7")]
     V0_7,
+    /// Operator 0.8 is running.
+    #[serde(rename = "0.8")]
+    V0_8,
 }
 
 impl Default for Shape {

@@ -210,7 +210,7 @@ impl Scenario {
 
 /// Rejects settings that the operator's generation does not have.
 fn check_installation(cluster: &Shape) -> Result<(), ScenarioError> {
-    let is_recent = matches!(cluster.operator, OperatorState::V0_6 | OperatorState::V0_7);
+    let is_recent = cluster.profile().schema_0_6;
     for (field, is_set) in [
         ("cluster.lock", cluster.lock == Lock::Since0_6),
         ("cluster.migration", cluster.migration.is_some()),
@@ -226,14 +226,20 @@ fn check_installation(cluster: &Shape) -> Result<(), ScenarioError> {
         if is_set && !is_recent {
             return wrong(
                 field,
-                "this setting requires operator 0.6 or 0.7".to_owned(),
+                "this setting requires operator 0.6 or later".to_owned(),
             );
         }
     }
     if is_recent && !matches!(cluster.lock, Lock::Off | Lock::Since0_6) {
         return wrong(
             "cluster.lock",
-            "operators 0.6 and 0.7 have the lock since0.6".to_owned(),
+            "operators from 0.6 have the lock since0.6".to_owned(),
+        );
+    }
+    if cluster.operator == OperatorState::V0_8 && cluster.migration.is_some() {
+        return wrong(
+            "cluster.migration",
+            "this setting requires operator 0.6 or 0.7".to_owned(),
         );
     }
     let has_moved = matches!(
@@ -259,7 +265,7 @@ fn check_blue_green(cluster: &Shape) -> Result<(), ScenarioError> {
     };
     if matches!(
         cluster.operator,
-        OperatorState::Stuck | OperatorState::Since0_4
+        OperatorState::Stuck | OperatorState::Since0_4 | OperatorState::V0_8
     ) {
         return only("cluster.operator");
     }

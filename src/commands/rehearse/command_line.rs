@@ -126,7 +126,9 @@ fn with_waivers(scenario: &Scenario, purpose: Purpose, waivers: &[Waiver]) -> Ve
         words.extend(["--snapshot".to_owned(), file.display().to_string()]);
     }
     words.extend(waiver_words(waivers));
-    if !cluster.lock.is_off() && !scenario.cr_only {
+    // Beside operator 0.8, an upgrade writes nothing that the lock covers.
+    let is_documented = cluster.profile().deletes_voters && begins;
+    if !cluster.lock.is_off() && !scenario.cr_only && !is_documented {
         words.push("--as-operator".to_owned());
     }
     words

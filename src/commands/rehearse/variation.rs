@@ -191,8 +191,12 @@ mod tests {
     }
 
     #[test]
-    fn some_seed_combines_rollback_snapshot_and_verify_on_operators_0_6_and_0_7() {
-        for operator in [OperatorState::V0_6, OperatorState::V0_7] {
+    fn some_seed_combines_rollback_snapshot_and_verify_on_each_recent_operator() {
+        for operator in [
+            OperatorState::V0_6,
+            OperatorState::V0_7,
+            OperatorState::V0_8,
+        ] {
             let has_all = |(scenario, it): (Scenario, Variation)| {
                 scenario.cluster.operator == operator
                     && it.starts_with_rollback(&scenario)

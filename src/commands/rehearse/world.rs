@@ -103,9 +103,8 @@ const fn simulate_operator(profile: OperatorProfile) -> OperatorState {
         AcceptsStrategy, GuardsTemplate, Initial, ObservesGeneration, RecordsTemplate,
     };
     match (profile.protocol, profile.group) {
-        (Protocol::Partition(_), ApiGroup::KubeBao) | (Protocol::OnDelete, _) => {
-            OperatorState::V0_7
-        }
+        (Protocol::OnDelete, _) => OperatorState::V0_8,
+        (Protocol::Partition(_), ApiGroup::KubeBao) => OperatorState::V0_7,
         (Protocol::Partition(RecordsTemplate | GuardsTemplate), _) => OperatorState::V0_6,
         (Protocol::Partition(AcceptsStrategy), _) => OperatorState::Since0_4,
         (Protocol::Partition(Initial | ObservesGeneration), _) => OperatorState::Before0_4,

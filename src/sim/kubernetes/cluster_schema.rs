@@ -42,7 +42,7 @@ impl Generation {
                 ("/spec", &["probes"]),
                 ("/spec/upgrade", &["executorImage"]),
             ],
-            Self::V0_6 | Self::V0_7 => &[
+            Self::V0_6 | Self::V0_7 | Self::V0_8 => &[
                 ("/status/upgrade", &ERRORS),
                 ("/spec/upgrade", &["executorImage"]),
             ],

@@ -62,9 +62,7 @@ impl Kubernetes {
         }
         let changed = Difference::between(&json!({}), &main, shape(kind));
         owners.updated(&writer, &changed, self.now);
-        for Plane { manager, fields } in
-            status_field_owners::all(self.generation.profile().since_0_4)
-        {
+        for Plane { manager, fields } in status_field_owners::all(self.generation.profile()) {
             let mut plane = status.clone().unwrap_or_else(|| json!({}));
             if let Some(map) = plane.as_object_mut() {
                 map.retain(|key, _| fields.contains(&key.as_str()));

@@ -14,6 +14,8 @@ pub enum Generation {
     V0_6,
     /// Release 0.7, which serves the API group `kubebao.org`.
     V0_7,
+    /// Release 0.8, which replaces the voters itself.
+    V0_8,
 }
 
 /// The API and the behavior of one operator generation.
@@ -41,6 +43,8 @@ pub(crate) struct Profile {
     pub(crate) guards_voters: bool,
     /// The operator refuses an upgrade from a version before 2.6 to 2.6 or later.
     pub(crate) refuses_crossing_2_6: bool,
+    /// The voters always use `OnDelete`, and the operator deletes their pods. It has no blue/green upgrades.
+    pub(crate) deletes_voters: bool,
 }
 
 const BEFORE_0_4: Profile = Profile {
@@ -53,6 +57,7 @@ const BEFORE_0_4: Profile = Profile {
     renders_0_6: false,
     guards_voters: false,
     refuses_crossing_2_6: false,
+    deletes_voters: false,
 };
 
 const SINCE_0_4: Profile = Profile {
@@ -77,6 +82,11 @@ const V0_7: Profile = Profile {
     ..V0_6
 };
 
+const V0_8: Profile = Profile {
+    deletes_voters: true,
+    ..V0_7
+};
+
 impl Generation {
     pub(crate) const fn profile(self) -> &'static Profile {
         match self {
@@ -84,6 +94,7 @@ impl Generation {
             Self::Since0_4 => &SINCE_0_4,
             Self::V0_6 => &V0_6,
             Self::V0_7 => &V0_7,
+            Self::V0_8 => &V0_8,
         }
     }
 

@@ -44,22 +44,27 @@ impl Kubernetes {
         Ok(Answer::bytes(200, copy.to_string().into()))
     }
 
-    /// The ControllerRevision with this name.
-    pub(super) fn template_revision(&self, namespace: &str, name: &str) -> Option<Answer> {
-        let mut sets = self
+    /// The ControllerRevisions of the StatefulSets in a namespace.
+    pub(super) fn template_revisions(&self, namespace: &str) -> impl Iterator<Item = Value> {
+        let sets = self
             .sets
             .values()
-            .filter(|it| it.key.namespace == namespace);
-        let (set, template) = sets.find_map(|it| Some((it, it.templates.get(name)?)))?;
-        // A template that is applied again gets a new number. Only the order of the times is simulated.
-        let first = set.applied.iter().position(|it| it == name)?;
-        let created = Timestamp::from_second(i64::try_from(first).ok()?).ok()?;
-        let number = set.applied.iter().rposition(|it| it == name)? + 1;
-        let revision = json!({
-            "apiVersion": "apps/v1", "kind": "ControllerRevision",
-            "metadata": { "name": name, "creationTimestamp": created },
-            "revision": number, "data": { "spec": { "template": template } },
-        });
-        Some(Answer::json(200, &revision))
+            .filter(move |it| it.key.namespace == namespace);
+        sets.flat_map(|set| {
+            set.templates.iter().filter_map(|(name, template)| {
+                // A template that is applied again gets a new number. Only the order of the times is simulated.
+                let first = set.applied.iter().position(|it| it == name)?;
+                let created = Timestamp::from_second(i64::try_from(first).ok()?).ok()?;
+                let number = set.applied.iter().rposition(|it| it == name)? + 1;
+                let owner = json!({ "apiVersion": "apps/v1", "kind": "StatefulSet", "name": set.key.name, "uid": set.uid });
+                let mut patch = json!({ "spec": { "template": template } });
+                patch["spec"]["template"]["$patch"] = json!("replace");
+                Some(json!({
+                    "apiVersion": "apps/v1", "kind": "ControllerRevision",
+                    "metadata": { "name": name, "creationTimestamp": created, "ownerReferences": [owner] },
+                    "revision": number, "data": patch,
+                }))
+            })
+        })
     }
 }

@@ -80,10 +80,23 @@ impl Kubernetes {
                     self.log(&route, name, &query).and_then(whole)
                 }
                 ("get", Some(name)) if route.kind == Kind::ControllerRevision => {
-                    let revision = self.template_revision(&route.namespace, name);
-                    revision
-                        .map_or_else(|| self.get(&route, name), Ok)
+                    let mut all = self.template_revisions(&route.namespace);
+                    let found = all.find(|it| it["metadata"]["name"] == *name);
+                    drop(all);
+                    found
+                        .map_or_else(|| self.get(&route, name), |it| Ok(Answer::json(200, &it)))
                         .and_then(whole)
+                }
+                // The fixtures of repairs store their own revisions, and have no operator 0.8.
+                ("list", _)
+                    if route.kind == Kind::ControllerRevision
+                        && self.generation.profile().deletes_voters =>
+                {
+                    let items: Vec<Value> = self.template_revisions(&route.namespace).collect();
+                    whole(Answer::json(
+                        200,
+                        &serde_json::json!({ "metadata": {}, "items": items }),
+                    ))
                 }
                 ("create", Some(name)) if is_exec => self
                     .exec(

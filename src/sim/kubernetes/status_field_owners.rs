@@ -3,6 +3,8 @@
 
 use serde_json::{Map, Value};
 
+use super::Profile;
+
 /// The part of the OpenBaoCluster's status that one controller owns.
 pub(in crate::sim) struct Plane {
     /// The controller's field manager.
@@ -61,6 +63,40 @@ const ADMIN_OPS_SINCE_0_4: Plane = Plane {
     ],
 };
 
+/// From operator 0.8, the upgrade controller also owns the current version.
+pub(in crate::sim) const ADMIN_OPS_SINCE_0_8: Plane = Plane {
+    manager: "openbao-adminops-controller",
+    fields: &[
+        "currentVersion",
+        "upgrade",
+        "lastUpgrade",
+        "upgradeRequests",
+        "controllerState",
+        "acceptedUpgradeStrategy",
+        "adminOps",
+    ],
+};
+
+const STATUS_SINCE_0_8: Plane = Plane {
+    manager: STATUS.manager,
+    fields: &[
+        "phase",
+        "activeLeader",
+        "readyReplicas",
+        "conditions",
+        "observedGeneration",
+        "readReplicas",
+    ],
+};
+
+pub(in crate::sim) const fn of_status_controller(profile: &Profile) -> &'static Plane {
+    if profile.deletes_voters {
+        &STATUS_SINCE_0_8
+    } else {
+        &STATUS
+    }
+}
+
 /// From operator 0.4, `status.operationLock` has its own field manager.
 pub(in crate::sim) const LOCK: Plane = Plane {
     manager: "openbao-operationlock-controller",
@@ -77,8 +113,10 @@ pub(in crate::sim) const fn admin_ops(since_0_4: bool) -> &'static Plane {
 }
 
 /// Every controller's part of the status, in the order in which the controllers first write.
-pub(in crate::sim) const fn all(since_0_4: bool) -> &'static [Plane] {
-    if since_0_4 {
+pub(in crate::sim) const fn all(profile: &Profile) -> &'static [Plane] {
+    if profile.deletes_voters {
+        &[ADMIN_OPS_SINCE_0_8, LOCK, WORKLOAD, STATUS_SINCE_0_8]
+    } else if profile.since_0_4 {
         &[ADMIN_OPS_SINCE_0_4, LOCK, WORKLOAD, STATUS]
     } else {
         &[ADMIN_OPS, WORKLOAD, STATUS]

@@ -2,6 +2,7 @@
 
 mod client;
 mod conditions;
+mod on_delete;
 pub(super) mod partition;
 mod queue;
 mod refusal;
@@ -21,7 +22,7 @@ use self::{
     workload::Workload,
 };
 use super::{
-    kubernetes::{Key, Kubernetes},
+    kubernetes::{Key, Kubernetes, status_field_owners},
     rng::SimRng,
     scenario::Shape,
     servers::Servers,
@@ -39,9 +40,15 @@ pub struct Operator {
     looked: (u64, String),
     seen: Seen,
     status: Status,
-    workload: Workload,
-    rolling: Rolling,
+    protocol: Controllers,
     told: Told,
+}
+
+/// The controllers that change the workload.
+#[derive(Debug)]
+enum Controllers {
+    Partition(Workload, Box<Rolling>),
+    OnDelete(on_delete::Controller),
 }
 
 /// The OpenBaoCluster fields that the operator's controllers watch.
@@ -87,8 +94,11 @@ impl Operator {
             looked: (0, String::new()),
             seen: Seen::default(),
             status: Status::default(),
-            workload: Workload::default(),
-            rolling: Rolling::default(),
+            protocol: if shape.profile().deletes_voters {
+                Controllers::OnDelete(on_delete::Controller::default())
+            } else {
+                Controllers::Partition(Workload::default(), Box::default())
+            },
             told: Told::default(),
         }
     }
@@ -116,8 +126,13 @@ impl Operator {
         if !self.runs {
             return None;
         }
-        [self.status.due(), self.workload.due(), self.rolling.due()]
+        let others = match &self.protocol {
+            Controllers::Partition(workload, rolling) => [workload.due(), rolling.due()],
+            Controllers::OnDelete(controller) => [controller.due(), None],
+        };
+        others
             .into_iter()
+            .chain([self.status.due()])
             .flatten()
             .min()
     }
@@ -142,9 +157,18 @@ impl Operator {
             };
             let shape = &self.shape;
             let rng = &mut self.rng;
-            self.status.advance(&mut client, servers.active_pod(), rng);
-            self.workload.advance(&mut client, shape, servers);
-            self.rolling.advance(&mut client, shape, servers, rng);
+            let plane = status_field_owners::of_status_controller(shape.profile());
+            self.status
+                .advance(&mut client, plane, servers.active_pod(), rng);
+            match &mut self.protocol {
+                Controllers::Partition(workload, rolling) => {
+                    workload.advance(&mut client, shape, servers);
+                    rolling.advance(&mut client, shape, servers, rng);
+                }
+                Controllers::OnDelete(controller) => {
+                    controller.advance(&mut client, shape, servers);
+                }
+            }
         }
         self.notice(now, kubernetes);
         std::mem::take(&mut self.told.effects)
@@ -170,11 +194,19 @@ impl Operator {
         let old = std::mem::replace(&mut self.seen, new);
         let rng = &mut self.rng;
         let main = old.generation != self.seen.generation || old.marks != self.seen.marks;
-        if main || old.progress[1] != self.seen.progress[1] {
-            self.workload.notice(now, rng);
-        }
-        if main || old.progress[0] != self.seen.progress[0] {
-            self.rolling.notice(now, rng);
+        let [upgrade, blue_green] =
+            [0, 1].map(|it| main || old.progress[it] != self.seen.progress[it]);
+        match &mut self.protocol {
+            Controllers::Partition(workload, rolling) => {
+                if blue_green {
+                    workload.notice(now, rng);
+                }
+                if upgrade {
+                    rolling.notice(now, rng);
+                }
+            }
+            Controllers::OnDelete(controller) if upgrade => controller.notice(now, rng),
+            Controllers::OnDelete(_) => {}
         }
         if main || old.progress != self.seen.progress || old.errors != self.seen.errors {
             self.status.notice(object, now, rng);

@@ -31,7 +31,7 @@ impl Operator {
             now,
             told: &mut told,
         };
-        status_field_owners::all(self.shape.profile().since_0_4)
+        status_field_owners::all(self.shape.profile())
             .iter()
             .filter_map(|plane| {
                 let wanted = changed(plane, &status);

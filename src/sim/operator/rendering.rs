@@ -127,6 +127,9 @@ fn stateful_set(shape: &Shape, resource: &Value, set: &mut Value) {
         metadata["labels"]["openbao.org/digest-enforcement"] = json!("required");
     }
     set["spec"]["volumeClaimTemplates"][0]["spec"]["storageClassName"] = json!(STORAGE_CLASS);
+    if shape.profile().deletes_voters && set["metadata"]["name"] == *shape.name {
+        super::on_delete::mark_voters(shape, spec, set);
+    }
     // A scenario can override the claim retention policy.
     if shape.retention.retains() {
         set["spec"]["persistentVolumeClaimRetentionPolicy"] =

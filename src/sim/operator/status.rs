@@ -11,7 +11,10 @@ use super::{
     queue::Queue,
 };
 use crate::sim::{
-    kubernetes::status_field_owners, rng::SimRng, sim_time::SimTime, strategy::revision,
+    kubernetes::status_field_owners::{self, Plane},
+    rng::SimRng,
+    sim_time::SimTime,
+    strategy::revision,
 };
 
 /// How long the status controller takes to notice a change. Together with [`PASS`], this gives the
@@ -58,6 +61,7 @@ impl Status {
     pub(super) fn advance(
         &mut self,
         client: &mut Client<'_>,
+        plane: &Plane,
         leader: Option<&str>,
         rng: &mut SimRng,
     ) {
@@ -65,8 +69,7 @@ impl Status {
         if self.written.as_ref().is_some_and(|(at, _)| *at <= now)
             && let Some((_, written)) = self.written.take()
         {
-            let manager = status_field_owners::STATUS.manager;
-            match client.apply_status(manager, &written, Manner::Asking) {
+            match client.apply_status(plane.manager, &written, Manner::Asking) {
                 Ok(()) => self.queue.done(),
                 Err(_) => self.queue.failed(now),
             }
@@ -79,17 +82,17 @@ impl Status {
                 PASS
             };
             let at = now + rng.between(delay.0, delay.1);
-            self.written = read(client, leader).map(|written| (at, written));
+            self.written = read(client, plane, leader).map(|written| (at, written));
         }
     }
 }
 
 /// Computes the status controller's fields from the current OpenBaoCluster and pods.
-fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>> {
+fn read(client: &Client<'_>, plane: &Plane, leader: Option<&str>) -> Option<Map<String, Value>> {
     let object = client.resource()?;
     let generation = object["metadata"]["generation"].as_i64().unwrap_or(0);
     let status = status_field_owners::status(object);
-    let mut mine = status_field_owners::STATUS.of(&status);
+    let mut mine = plane.of(&status);
     let saids = if is_paused(object) {
         conditions::paused()
     } else {
@@ -128,7 +131,7 @@ fn read(client: &Client<'_>, leader: Option<&str>) -> Option<Map<String, Value>>
         if let Some(leader) = leader {
             mine.insert("activeLeader".to_owned(), json!(leader));
         }
-        if !mine.contains_key("currentVersion") {
+        if !status.contains_key("currentVersion") {
             mine.insert(
                 "currentVersion".to_owned(),
                 object["spec"]["version"].clone(),

@@ -74,10 +74,8 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refus
         return Ok(false);
     };
     let resource = resource.clone();
-    if let Some((reason, message)) = obstacle(shape, &resource) {
-        let at = client.now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
-        let error = json!({ "reason": reason, "message": message, "at": at });
-        return report(client, &resource, json!({ "lastError": error })).map(|()| true);
+    if let Some(error) = describe_obstacle(client, shape, &resource) {
+        return report(client, &resource, error).map(|()| true);
     }
     if shape.is_blue_green() {
         return blue_green_sets::render(client, shape, &resource).map(|()| false);
@@ -98,6 +96,23 @@ pub(super) fn pass(client: &mut Client<'_>, shape: &Shape) -> Result<bool, Refus
     }
     report(client, &resource, json!({}))?;
     Ok(!is_admitted)
+}
+
+/// Sets or clears the controller's error, and returns whether it has one.
+pub(super) fn report_obstacle(
+    client: &mut Client<'_>,
+    shape: &Shape,
+    resource: &Value,
+) -> Result<bool, Refused> {
+    let error = describe_obstacle(client, shape, resource);
+    let has_error = error.is_some();
+    report(client, resource, error.unwrap_or_else(|| json!({}))).map(|()| has_error)
+}
+
+fn describe_obstacle(client: &Client<'_>, shape: &Shape, resource: &Value) -> Option<Value> {
+    let (reason, message) = obstacle(shape, resource)?;
+    let at = client.now.wall().strftime("%Y-%m-%dT%H:%M:%SZ").to_string();
+    Some(json!({ "lastError": { "reason": reason, "message": message, "at": at } }))
 }
 
 /// The reason and the message with which the controller refuses to render anything.
@@ -136,6 +151,7 @@ pub(super) fn stateful_set(shape: &Shape, resource: &Value, read: bool) -> Value
     rendering::complete(shape, resource, &mut set);
     // Omit the update strategy, so that the apply preserves an existing partition or `OnDelete`.
     if shape.profile().guards_voters
+        && !shape.profile().deletes_voters
         && let Some(spec) = set["spec"].as_object_mut()
     {
         spec.remove("updateStrategy");
@@ -145,7 +161,7 @@ pub(super) fn stateful_set(shape: &Shape, resource: &Value, read: bool) -> Value
 
 /// Applies a StatefulSet together with its ConfigMap, so that the configuration never changes while
 /// the template is postponed.
-fn apply(
+pub(super) fn apply(
     client: &mut Client<'_>,
     shape: &Shape,
     resource: &Value,

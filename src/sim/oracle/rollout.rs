@@ -1,6 +1,7 @@
 //! Checks that a successful run leaves no rollout to the operator (S8).
 
-use super::Oracle;
+use super::{Oracle, View, WriteEffect};
+use crate::sim::sim_time::SimTime;
 
 impl Oracle {
     /// The operator renders its own template, so a run may need to replace each pod twice.
@@ -17,6 +18,18 @@ impl Oracle {
     pub(in crate::sim) fn operator_released(&mut self, pod: &str) {
         if let Some(pods) = &mut self.left_to_operator {
             pods.insert(pod.to_owned());
+        }
+    }
+
+    /// S14: operator 0.8 can replace pods once a run has declared its target, so the snapshot must exist by then.
+    pub(in crate::sim) fn deleted_by_operator(
+        &mut self,
+        effect: &WriteEffect,
+        view: &View,
+        now: SimTime,
+    ) {
+        if self.declared {
+            self.safeguarded(effect, view, now);
         }
     }
 

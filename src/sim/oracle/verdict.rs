@@ -157,7 +157,11 @@ impl Oracle {
         let kind = strategy.and_then(|strategy| strategy["type"].as_str());
         // A restart of a blue/green cluster keeps its StatefulSet, which uses `OnDelete`.
         let has_colours = text("/spec/upgrade/strategy") == Some("BlueGreen");
-        let rests = if has_colours {
+        let has_own_record = cluster.pointer("/status/controllerState").is_some();
+        if has_own_record {
+            wrong.extend(find_ignored(left.set, &self.target));
+        }
+        let rests = if has_colours || has_own_record {
             kind == Some("OnDelete")
         } else {
             kind == Some("RollingUpdate") && partition == 0
@@ -267,6 +271,18 @@ impl Oracle {
             }
         }
     }
+}
+
+/// Lists the annotations with which operator 0.8 would apply no further change (`docs/facts/operator.md` P68).
+fn find_ignored(set: &Value, version: &str) -> impl Iterator<Item = String> {
+    let expected = [
+        ("openbao.org/voter-template-version", Some(version)),
+        ("openbao.org/voter-replacement", None),
+    ];
+    expected.into_iter().filter_map(|(key, value)| {
+        let found = set["metadata"]["annotations"][key].as_str();
+        (found != value).then(|| format!("annotation {key} is {found:?}"))
+    })
 }
 
 /// Returns baoctl's field managers in an object's `managedFields`.

@@ -1,10 +1,11 @@
-//! Runs under operators 0.6 and 0.7.
+//! Runs under operators from 0.6.
 
 mod acceptance;
 mod before_2_6;
 mod blue_green;
 mod failure_policy;
 mod jobs;
+mod on_delete;
 mod own_work;
 mod printed_role;
 

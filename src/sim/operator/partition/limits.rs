@@ -29,6 +29,17 @@ pub(in crate::sim::operator) fn incompatibility(shape: &Shape, resource: &Value)
     })
 }
 
+/// The time limit of an upgrade, in seconds. A longer startup probe extends it.
+pub(in crate::sim::operator) fn time_limit(shape: &Shape, spec: &Value) -> u64 {
+    match startup_failures(spec).saturating_sub(STARTUP_FAILURES) {
+        0 => TIME_LIMIT,
+        extra => {
+            let pods = u64::from(shape.replicas + shape.read_replicas);
+            (TIME_LIMIT + extra * STARTUP_PERIOD) * pods
+        }
+    }
+}
+
 /// Marks the upgrade as failed if it has exceeded its time limit, and returns whether it has.
 /// The time counts from `startedAt`, so it includes any time that the operator was paused.
 pub(in crate::sim::operator) fn fail_if_overdue(
@@ -42,13 +53,7 @@ pub(in crate::sim::operator) fn fail_if_overdue(
     let Some(resource) = client.resource() else {
         return false;
     };
-    let limit = match startup_failures(&resource["spec"]).saturating_sub(STARTUP_FAILURES) {
-        0 => TIME_LIMIT,
-        extra => {
-            let pods = u64::from(shape.replicas + shape.read_replicas);
-            (TIME_LIMIT + extra * STARTUP_PERIOD) * pods
-        }
-    };
+    let limit = time_limit(shape, &resource["spec"]);
     let started = pass
         .text("upgrade/startedAt")
         .and_then(|at| at.parse::<Timestamp>().ok());

@@ -19,6 +19,10 @@ impl Operator {
         self.shape.profile().guards_voters && !self.shape.is_blue_green()
     }
 
+    pub(in crate::sim) const fn deletes_voters(&self) -> bool {
+        self.shape.profile().deletes_voters
+    }
+
     /// The pods whose image or configuration differs from what the spec renders to.
     pub(in crate::sim) fn outdated_pods(&self, kubernetes: &Kubernetes) -> Vec<String> {
         let Some(resource) = kubernetes.object(&self.key).filter(|it| self.rolls_out(it)) else {

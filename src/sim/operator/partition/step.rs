@@ -211,7 +211,11 @@ fn can_continue(client: &Client<'_>, shape: &Shape, pass: &mut Pass, generation:
 }
 
 /// Whether all pods of a StatefulSet are Ready and on its update revision.
-fn is_converged(client: &Client<'_>, shape: &Shape, name: &str) -> bool {
+pub(in crate::sim::operator) fn is_converged(
+    client: &Client<'_>,
+    shape: &Shape,
+    name: &str,
+) -> bool {
     let key = Key::new(Kind::StatefulSet, &shape.namespace, name);
     let Some(set) = client.kubernetes.set(&key) else {
         return false;
