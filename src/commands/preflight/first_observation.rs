@@ -42,18 +42,13 @@ impl FirstObservation {
     ) -> Result<Self, Error> {
         let clock = &session.kubernetes.clock;
         let began = clock.monotonic();
-        // The StatefulSet of a chart cluster declares the target, so no work can be chosen without it.
-        let unanswered = |it: &Observation| {
-            it.voters
-                .unanswered()
-                .filter(|_| session.cluster.has_user_template())
-                .cloned()
-        };
+        // No work can be chosen without the StatefulSet: it declares a chart cluster's target, and an
+        // OpenBaoCluster's status can name a version that no pod runs.
         let observed = async {
             loop {
                 let observed = Box::pin(engine::observe(session.ports(), Freshness::Fresh)).await;
                 let waited = clock.monotonic().saturating_sub(began);
-                let is_settled = unanswered(&observed).is_none()
+                let is_settled = observed.voters.unanswered().is_none()
                     && observed.knows_the_template()
                     && !cure::is_undecided(&observed);
                 if is_settled || waited + PAUSE > PATIENCE {
@@ -67,7 +62,7 @@ impl FirstObservation {
         };
         let (observed, user) = futures::join!(observed, session.kubernetes.user());
         let user = user?;
-        if let Some(why) = unanswered(&observed) {
+        if let Some(why) = observed.voters.unanswered() {
             let message = format!(
                 "the StatefulSet of {} cannot be read: {why}",
                 session.cluster.reference

@@ -1,10 +1,14 @@
 //! The result of choosing a run for a command.
 
 use super::{new_run::Beginning, pause::pause_to_end, refusal::Refusal};
-use crate::model::{
-    advice::next_step::NextStep,
-    run::{pause::PauseRequest, record::RunRecord},
-    version::Version,
+use crate::{
+    decide::facts::image_version,
+    model::{
+        advice::next_step::NextStep,
+        fact::Fact,
+        run::{pause::PauseRequest, record::RunRecord},
+        version::Version,
+    },
 };
 
 /// What a command will do.
@@ -25,16 +29,26 @@ pub enum RunChoice {
 
 impl RunChoice {
     /// Returns the result for a cluster with no pending change. This is normally `Nothing`. If a
-    /// server reports a version other than `version`, it is a refusal that suggests `remedy`.
+    /// server, or the tag of one that does not respond, has another version, it is a refusal that suggests `remedy`.
     pub(crate) fn nothing_to_upgrade(
         beginning: &Beginning<'_>,
         version: &Version,
         remedy: NextStep,
     ) -> Result<Self, Refusal> {
         let reference = &beginning.cluster.reference;
-        let others = beginning.observed.nodes.iter().filter_map(|(pod, node)| {
-            let running = node.version().filter(|running| *running != version)?;
-            Some(format!("{pod} runs {running}"))
+        let observed = beginning.observed;
+        if let Fact::Unknown(why) = &observed.voters {
+            let message = format!(
+                "cannot check that {reference} runs {version}, because its StatefulSet cannot be \
+                 read: {why}. Nothing was changed"
+            );
+            return Err(Refusal::new(message)
+                .hint("When the StatefulSet can be read, run this command again"));
+        }
+        let pods = observed.workloads().flat_map(|it| &it.pods);
+        let others = pods.filter_map(|pod| {
+            let running = image_version::of_pod(pod, observed).filter(|it| it != version)?;
+            Some(format!("{} runs {running}", pod.pod.name))
         });
         let others = others.collect::<Vec<_>>().join(", ");
         if others.is_empty() {

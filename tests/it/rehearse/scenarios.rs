@@ -86,9 +86,10 @@ fn regression_seeds_keep_every_invariant() {
     // 165: no step-down may precede the snapshot.
     // 1632: a rollback without a leader replaces a server whose setup failed.
     // 659: a rollout restart makes baoctl take back a release that the controller has not acted on.
+    // 1262: the API server is unavailable at the start, and the status names a version that no pod runs.
     for seed in [
         2446, 3144, 5861, 5561, 9019, 7053, 3713, 4243, 443, 6745, 2779, 103_366, 505_012,
-        1_002_287, 8_100_169, 8_100_432, 165, 1632, 659,
+        1_002_287, 8_100_169, 8_100_432, 165, 1632, 659, 1262,
     ] {
         let seeds = format!("{seed}..{}", seed + 1);
         let line = format!("--to 2.7.2 --faults all --any-cluster --seeds {seeds}");
