@@ -414,7 +414,7 @@ impl<'a, T: Transport, C: Clock + Clone + 'static> Checks<'a, T, C> {
             && matches!(assignment.proof, Proof::None | Proof::Image);
         if is_optional && is_denied(&self.session.kubernetes).await {
             let skipped = trial::report_pending(&Err(
-                "you may not run a trial, so a standby tries the change first",
+                "you may not run a trial, so a standby tries the change first"
             ));
             update(&mut evaluation.findings, vec![skipped]);
             return None;

@@ -197,7 +197,8 @@ fn requesting(mut pod: Value, amounts: &Amounts) -> Value {
 }
 
 fn with_node_rule(mut pod: Value, operator: &str, node: &str) -> Value {
-    let rule = &mut pod["spec"]["affinity"]["nodeAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"];
+    let rule = &mut pod["spec"]["affinity"]["nodeAffinity"]
+        ["requiredDuringSchedulingIgnoredDuringExecution"];
     let mut terms = rule["nodeSelectorTerms"]
         .as_array()
         .cloned()
