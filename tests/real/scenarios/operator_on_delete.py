@@ -166,7 +166,8 @@ def one_server(ctx: Context) -> Entry:
     refusal = user.run("upgrade bluegreen", *upgrade, expect=_REFUSED, output="json").result["error"]
     check("no blue/green" in refusal["message"], f"the refusal is {refusal}")
     with writing(ctx, cluster) as beside:
-        user.run_printed(refusal["nextSteps"][0]["command"], "--yes")
+        # The consent for one strategy does not carry over to the other.
+        user.run_printed(refusal["nextSteps"][0]["command"], "--allow-downtime", "--accept-one-way", "--yes")
         check_version(cluster, TO)
     return entry(FROM, TO, [], beside, replicas=1, exit_code=0)
 
