@@ -73,7 +73,7 @@ pub(crate) fn template(preflight: &Preflight<'_>, cluster: &Cluster) -> Finding 
     }
 }
 
-/// The operator would pass the point of no return by itself if baoctl were killed before it has paused it again.
+/// If baoctl is killed while the operator is unpaused, the operator continues past the point of no return.
 fn refuse_early_stop(run: &RunRecord, cluster: &Cluster) -> Finding {
     let whole = RunRecord {
         until_no_return: false,
